@@ -27,6 +27,7 @@ public sealed class NodeLookup
     private int _repeated;
     private bool _isClose;
     private TimeSpan? _longestAnswer;
+    private Instant? _firstAnswerAt;
     private Instant? _deadline = Instant.Never;
 
     /// <summary>Prepares a lookup. <see cref="TryNext"/> returns the contacts to query.</summary>
@@ -130,6 +131,7 @@ public sealed class NodeLookup
         Move(index, CandidateState.Answered);
         var time = now - candidate.AskedAt;
         _longestAnswer = time < _longestAnswer ? _longestAnswer : time;
+        _firstAnswerAt ??= now;
         var closest = ClosestLive();
         var wanted = _settings.WantedFor(_width);
         for (var i = 0; i < contacts.Count && i < wanted; i++)
@@ -310,9 +312,12 @@ public sealed class NodeLookup
 
         // As long as nobody has answered, the peer's own connection may be the busy one.
         var giveUp = _longestAnswer is null ? _settings.QueryGiveUp : Pace.GiveUp;
-        return isLate
+        var timeOut = isLate
             ? candidate.LateSince + LookupPace.Patience(giveUp - Pace.Repeat, _longestAnswer ?? TimeSpan.Zero)
             : candidate.AskedAt + LookupPace.Patience(Pace.Repeat, _longestAnswer ?? TimeSpan.Zero);
+
+        // The first answer shortens the wait for the others, but must not move its end into the past.
+        return _firstAnswerAt is { } answeredAt && timeOut < answeredAt ? answeredAt : timeOut;
     }
 
     /// <summary>

@@ -82,6 +82,20 @@ public sealed class LookupPaceTests
     }
 
     [Fact]
+    public void The_first_answer_should_not_move_a_deadline_into_the_past()
+    {
+        var lookup = Lookup(Pace, 1, 2, 3);
+        AssertAsks(lookup, 0, 1, 2);
+        Advance(lookup, 100);
+        AssertAsks(lookup, 400, 3);
+
+        lookup.Answered(Ids.At(3), [], Millis(410));
+        Assert.Equal(Millis(410), lookup.NextDeadline);
+        Advance(lookup, 410);
+        Assert.True(lookup.IsComplete);
+    }
+
+    [Fact]
     public void A_peer_that_could_not_run_for_a_while_should_give_up_nobody()
     {
         var lookup = Lookup(Pace, 1);
