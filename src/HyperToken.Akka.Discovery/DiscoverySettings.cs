@@ -4,6 +4,7 @@ using Akka.Configuration;
 using HyperToken.Configuration;
 using HyperToken.Overlay.Handshake;
 using HyperToken.Seeds;
+using HyperToken.UserInput;
 
 namespace HyperToken.Discovery;
 
@@ -53,7 +54,7 @@ internal sealed record DiscoverySettings
 
     /// <summary>.NET takes an address without a port for one with port 0, which would be any port.</summary>
     private static IPEndPoint? ReadEndpoint(string text) =>
-        !IPAddress.TryParse(text, out _) && IPEndPoint.TryParse(text, out var endpoint) ? endpoint : null;
+        !IPAddress.TryParse(text, out _) && IPEndPoint.TryParse(Localhost.Resolve(text), out var endpoint) ? endpoint : null;
 
     /// <summary>Reads a text that may be empty, which means null.</summary>
     private static TValue? Read<TValue>(SettingsReader section, string name, string allowed, Func<string, TValue?> read)

@@ -196,7 +196,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// for the key, or the same value with another key pair, is found out, and all peers hear of it as <see cref="ClaimsContradicted"/>.
     /// While 64 claims and searches of this peer are running, further ones end at once, without answers.
     /// </summary>
-    /// <param name="key">What the claim is about.</param>
+    /// <param name="key">What the claim is about. Every byte counts; see <see cref="Claim.KeyOf(string)"/>.</param>
     /// <param name="value">The value, at most 4,096 bytes.</param>
     /// <param name="until">When the claim ends: 1 minute to 366 days from now.</param>
     /// <param name="author">Signs the claim. By default the peer's own key, which only a peer has that was started with a key or an address.</param>
@@ -213,7 +213,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// Asks the peers closest to a key what has been claimed for it. While 64 claims and searches of this peer are running, further ones end
     /// at once, without answers.
     /// </summary>
-    /// <param name="key">What the claims are about.</param>
+    /// <param name="key">What the claims are about. Every byte counts; see <see cref="Claim.KeyOf(string)"/>.</param>
     /// <returns>No claim, one, or two that contradict each other, and how many peers have answered.</returns>
     public Task<ClaimResult> FindClaimAsync(string key) => FindClaimAsync(Claim.KeyOf(key));
 

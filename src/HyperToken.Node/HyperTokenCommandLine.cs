@@ -44,7 +44,7 @@ internal static class HyperTokenCommandLine
         var root = Create(
             simulator ?? ((options, progress, stop) => new GossipSimulator(options).Run(progress, stop)),
             searcher ?? ((options, count, firstSeed, progress, stop) => new FaultSearch(options).Run(count, firstSeed, progress, stop)));
-        var parsed = root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
+        var parsed = new EnvironmentOptions(Environment.GetEnvironmentVariables(), error).Parse(root, args);
         if (parsed.Action is ParseErrorAction)
             return Refuse(error, Describe(parsed));
 

@@ -35,6 +35,32 @@ public sealed class ClaimVerbTests
         Assert.Equal(3, (await AskAsync("find", "coin17", "--join", $"{first.Endpoint}")).ExitCode);
     }
 
+    [Fact]
+    public async Task A_key_should_be_claimed_and_searched_as_typed_and_in_its_usual_spelling()
+    {
+        using var system = ActorSystem.Create("network");
+        await using var listener = await OverlayListener.StartAsync(new IPEndPoint(IPAddress.Loopback, 0));
+        var peer = await StartPeerAsync(system, listener);
+        await peer.JoinAsync();
+        var join = $"--join={listener.Endpoint}";
+        foreach (var key in (string[])["coin17", "coin18 ", "coin19", "m\u00FCnze"])
+            await peer.ClaimAsync(key, "to Bob"u8.ToArray(), DateTimeOffset.UtcNow.AddHours(1));
+        await peer.ClaimAsync("\uFEFFcoin19", "to Eve"u8.ToArray(), DateTimeOffset.UtcNow.AddHours(1));
+
+        var (exitCode, _, error) = await Verb.RunAsync("claim", "coin17\r", "to Eve", join);
+        Assert.Equal(3, exitCode);
+        Assert.StartsWith("hypertoken: the key \"coin17\\r\" is usually spelt \"coin17\"", error);
+        Assert.Equal(0, (await Verb.RunAsync("find", "coin18 ", join)).ExitCode);
+        Assert.Equal(3, (await Verb.RunAsync("find", "\uFEFFcoin19", join)).ExitCode);
+        Assert.Equal(0, (await Verb.RunAsync("claim", "coin20 ", "to Bob", join)).ExitCode);
+        Assert.Single((await peer.FindClaimAsync("coin20")).Claims);
+        Assert.Single((await peer.FindClaimAsync("coin20 ")).Claims);
+
+        // Unlike the test process, the program runs without the system's Unicode tables.
+        using var program = NodeProcess.Start("claim", "mu\u0308nze", "to Eve", join);
+        Assert.Equal(3, await program.ExitAsync());
+    }
+
     [Theory]
     [InlineData("claim", "coin17", "to Bob")]
     [InlineData("find", "coin17")]
@@ -63,6 +89,10 @@ public sealed class ClaimVerbTests
     [InlineData("2027-01-31", "2027-01-31T00:00:00Z")]
     [InlineData("2027-01-31T18:00", "2027-01-31T18:00:00Z")]
     [InlineData("2027-01-31T18:00:30+02:00", "2027-01-31T16:00:30Z")]
+    [InlineData("5 min", "2026-12-22T15:05:00Z")]
+    [InlineData("30 days", "2027-01-21T15:00:00Z")]
+    [InlineData("2027-01-31 18:00", "2027-01-31T18:00:00Z")]
+    [InlineData("3M", null)]
     [InlineData("1m", null)]
     [InlineData("367d", null)]
     [InlineData("-3d", null)]
@@ -112,10 +142,5 @@ public sealed class ClaimVerbTests
         return (exitCode, string.Join(", ", answer.RootElement.GetProperty("values").EnumerateArray().Select(value => value.GetString())));
     }
 
-    private static async Task<string> RefusalOfAsync(string key, string value)
-    {
-        using var error = new StringWriter();
-        Assert.Equal(2, await HyperTokenCommandLine.RunAsync(["claim", key, value, "--join", "127.0.0.1:1"], TextWriter.Null, error));
-        return error.ToString();
-    }
+    private static Task<string> RefusalOfAsync(string key, string value) => Verb.RefusalOfAsync("claim", key, value, "--join", "127.0.0.1:1");
 }

@@ -40,7 +40,7 @@ public sealed class ConfigFileTests
     [InlineData("aka.loglevel = DEBUG", "aka.loglevel has no effect where it stands; it belongs at akka.loglevel.")]
     [InlineData("akka.loglevel = ${LEVEL}", "is not HOCON: ${LEVEL} is neither in the file nor in the environment; write ${?LEVEL} if it may be missing.")]
     [InlineData("a = ${b}\nb = ${a}", "is not HOCON: a ${…} in it refers to itself.")]
-    [InlineData("strategy naive", "is not HOCON: 'strategy naive' has no value; settings look like NAME = VALUE.")]
+    [InlineData("strategy naive", "is not HOCON: line 1 has no value; settings look like NAME = VALUE")]
     [InlineData("ws://127.0.0.1:4300/overlay", "is not HOCON: ")]
     [InlineData("hypertoken {\nkademlia { k = 8 } } }\nhypertoken.links = pipe", "is not HOCON: line 2 closes more than was opened, so nothing after it would count.")]
     [InlineData("{ hypertoken.strategy = naive }\nhypertoken.links = pipe", "is not HOCON: line 1 closes more than was opened, so nothing after it would count.")]
@@ -57,9 +57,41 @@ public sealed class ConfigFileTests
     [InlineData("akka.loglevel = INFO }\n")]
     public void What_belongs_to_others_or_is_used_by_the_file_should_be_left_alone(string hocon) => Assert.False(Read(hocon).IsEmpty);
 
+    [Fact]
+    public void The_settings_of_Akka_and_our_own_should_have_no_mistake()
+    {
+        var files = new[] { typeof(Config).Assembly, typeof(global::Akka.Remote.RemoteSettings).Assembly, typeof(HyperTokenPeer).Assembly }
+            .SelectMany(assembly => assembly.GetManifestResourceNames().Where(name => name.EndsWith(".conf", StringComparison.Ordinal)).Select(assembly.GetManifestResourceStream))
+            .ToList();
+
+        Assert.NotEmpty(files);
+        Assert.All(files, file => Assert.Null(new HoconSyntax(new StreamReader(file!).ReadToEnd().ReplaceLineEndings("\n")).FirstMistake));
+    }
+
+    [Fact]
+    public void Akka_should_get_only_numbers_that_it_can_read()
+    {
+        using var file = new TemporaryFile("""
+            akka.cluster.gossip-interval = 1 min
+            akka.remote.dot-netty.tcp.maximum-frame-size = 4mb
+            akka.actor.creation-timeout = null
+            hypertoken.dispatcher { throughput = }
+            """);
+        using var warnings = new StringWriter();
+        var config = ConfigFile.Read(file.Path, _ => null, warnings).WithFallback(ConfigurationFactory.Default());
+
+        Assert.Equal(TimeSpan.FromMinutes(1), config.GetTimeSpan("akka.cluster.gossip-interval"));
+        Assert.Equal(4_000_000, config.GetByteSize("akka.remote.dot-netty.tcp.maximum-frame-size"));
+        Assert.Equal(TimeSpan.FromSeconds(20), config.GetTimeSpan("akka.actor.creation-timeout"));
+        Assert.Contains("hypertoken.dispatcher.throughput has no value", warnings.ToString());
+    }
+
     private static Config Read(string hocon, string? size = null)
     {
         using var file = new TemporaryFile(hocon);
-        return ConfigFile.Read(file.Path, name => name == "SIZE" ? size : null);
+        using var warnings = new StringWriter();
+        var config = ConfigFile.Read(file.Path, name => name == "SIZE" ? size : null, warnings);
+        Assert.Empty(warnings.ToString());
+        return config;
     }
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Akka.Configuration;
+using HyperToken.UserInput;
 
 namespace HyperToken.Configuration;
 
@@ -25,21 +26,10 @@ internal sealed class SettingsReader
             : throw Wrong(name, $"a whole number from {min} to {max}");
     }
 
-    public TimeSpan Duration(string name, TimeSpan min, TimeSpan max)
-    {
-        var allowed = $"a duration from {Describe(min)} to {Describe(max)}";
-        TimeSpan value;
-        try
-        {
-            value = _config.GetTimeSpan(PathOf(name), null, allowInfinite: false);
-        }
-        catch (Exception e) when (e is FormatException or ConfigurationException or OverflowException)
-        {
-            throw Wrong(name, allowed);
-        }
-
-        return value >= min && value <= max ? value : throw Wrong(name, allowed);
-    }
+    public TimeSpan Duration(string name, TimeSpan min, TimeSpan max) =>
+        Quantity(name, Units.ReadTime, path => _config.GetTimeSpan(path, null, allowInfinite: false)) is { } value && value >= min && value <= max
+            ? value
+            : throw Wrong(name, $"a duration from {Describe(min)} to {Describe(max)}");
 
     /// <summary>A number, or what the word <c>default</c> stands for.</summary>
     public int Int(string name, int min, int max, int byDefault) => IsDefault(name) ? byDefault : Int(name, min, max);
@@ -55,21 +45,10 @@ internal sealed class SettingsReader
     public string Name(string name, params string[] allowed) =>
         allowed.FirstOrDefault(known => known == Text(name)) ?? throw Wrong(name, string.Join(", ", allowed));
 
-    public int Size(string name, int min, int max)
-    {
-        var allowed = $"a size from {min} B to {max} B";
-        long? value;
-        try
-        {
-            value = _config.GetByteSize(PathOf(name));
-        }
-        catch (Exception e) when (e is FormatException or ConfigurationException or OverflowException)
-        {
-            throw Wrong(name, allowed);
-        }
-
-        return value >= min && value <= max ? (int)value : throw Wrong(name, allowed);
-    }
+    public int Size(string name, int min, int max) =>
+        Quantity(name, Units.ReadBytes, path => _config.GetByteSize(path)) is { } value && value >= min && value <= max
+            ? (int)value
+            : throw Wrong(name, $"a size from {min} B to {max} B");
 
     public double Number(string name, double min, double max)
     {
@@ -132,14 +111,38 @@ internal sealed class SettingsReader
         return null;
     }
 
+    /// <summary>Reads a number with an everyday unit, or in another form that HOCON allows. Returns null if it is missing or neither.</summary>
+    private TValue? Quantity<TValue>(string name, Func<string, TValue?> readText, Func<string, TValue?> readPath)
+        where TValue : struct
+    {
+        try
+        {
+            return Text(name) is { } text ? readText(text) ?? readPath(PathOf(name)) : null;
+        }
+        catch (Exception wrong) when (wrong is FormatException or ConfigurationException or OverflowException or ArgumentException)
+        {
+            return null;
+        }
+    }
+
     private bool IsDefault(string name) => Text(name) == "default";
 
     private string PathOf(string name) => $"{_root}.{name}";
 
     public string? Text(string name) => _config.GetString(PathOf(name), null);
 
-    private HyperTokenConfigurationException Wrong(string name, string allowed) =>
-        new(PathOf(name), Text(name) is { } text ? $"'{text}'" : "missing", allowed);
+    private HyperTokenConfigurationException Wrong(string name, string allowed)
+    {
+        if (Text(name) is { } text)
+            return new(PathOf(name), $"'{text}'", allowed);
+
+        // A value in the place of a section hides the defaults of all its settings.
+        var names = _root.Split('.');
+        var sections = names.Select((_, last) => string.Join('.', names[..(last + 1)]));
+        return sections.FirstOrDefault(path => _config.GetValue(path)?.IsObject() == false) is { } section
+            ? new(section, "no section", $"{section} {{ NAME = VALUE }}")
+            : new(PathOf(name), "missing", allowed);
+    }
 
     private static string Describe(TimeSpan span) => span switch
     {

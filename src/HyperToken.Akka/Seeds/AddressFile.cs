@@ -1,3 +1,5 @@
+using HyperToken.UserInput;
+
 namespace HyperToken.Seeds;
 
 /// <summary>Reads and writes text files with the address of a peer in each line.</summary>
@@ -10,9 +12,6 @@ internal static class AddressFile
     private const int MaxBytes = 1 << 20;
 
     private const int MaxLineLength = 4096;
-
-    /// <summary>Characters that spreadsheets and lists in programs put around a text.</summary>
-    private static readonly char[] Wrapping = [' ', '\t', '"', '\'', ',', ';'];
 
     /// <summary>Reads the addresses. It skips lines that are none, and what follows a # at the beginning of a line or after a space.</summary>
     /// <exception cref="IOException">The file does not exist or cannot be read.</exception>
@@ -51,23 +50,25 @@ internal static class AddressFile
         while (lines.Read() is { } line)
         {
             firstLine ??= string.IsNullOrWhiteSpace(line) ? null : line.TrimStart();
-            var text = WithoutComment(line).Trim().Trim(Wrapping);
-            if (text.Length == 0)
+            var text = WithoutComment(line);
+            if (PeerAddress.ParseAll(text) is not { } found)
+            {
+                var remedy = SavedText.ProblemOf(text) is { } problem ? $"It {problem}" : "Addresses look like ws://host:port/overlay.";
+                warning ??= $"{path} has a line that is no address and is skipped, line {lines.Number}. {remedy}";
                 continue;
-
-            if (PeerAddress.Parse(text) is not { } address)
-            {
-                warning ??= $"{path} has a line that is no address and is skipped, line {lines.Number}. Addresses look like ws://host:port/overlay.";
             }
-            else if (!addresses.Contains(address))
-            {
-                if (addresses.Count == MaxAddresses)
-                {
-                    warning = $"{path} has more than {MaxAddresses} addresses. Those from line {lines.Number} on are not used.";
-                    break;
-                }
 
+            if (PeerAddress.Split(text).Any(address => address.Any(char.IsWhiteSpace)))
+                warning ??= $"{path} has words after an address that become a part of it, line {lines.Number}. Comments begin with #.";
+
+            foreach (var address in found.Where(address => !addresses.Contains(address)))
                 addresses.Add(address);
+
+            if (addresses.Count > MaxAddresses)
+            {
+                addresses = addresses[..MaxAddresses];
+                warning = $"{path} has more than {MaxAddresses} addresses. Those from line {lines.Number} on are not used.";
+                break;
             }
         }
 

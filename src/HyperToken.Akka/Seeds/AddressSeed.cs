@@ -1,9 +1,9 @@
 namespace HyperToken.Seeds;
 
-/// <summary>Names one bootstrap peer by its address.</summary>
-internal sealed class AddressSeed(string address) : ISeedSource
+/// <summary>Names bootstrap peers by their addresses.</summary>
+internal sealed class AddressSeed(params string[] addresses) : ISeedSource
 {
-    private readonly Task<IReadOnlyList<string>> _addresses = Task.FromResult<IReadOnlyList<string>>([address]);
+    private readonly Task<IReadOnlyList<string>> _addresses = Task.FromResult<IReadOnlyList<string>>(addresses);
 
     public Task<IReadOnlyList<string>> FindAsync(CancellationToken stop) => _addresses;
 }

@@ -1,23 +1,40 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Seeds;
 
 /// <summary>Reads addresses of peers as people write them.</summary>
-internal static class PeerAddress
+internal static partial class PeerAddress
 {
     /// <summary>The path at which peers listen if the address has none.</summary>
     private const string DefaultPath = "/overlay";
+
+    /// <summary>Characters that people, spreadsheets and programs put around and between addresses.</summary>
+    private const string Separator = """[\s,;"']""";
+
+    private const string StartOfAddress = $@"(wss?|dns)://|file:|([\w.@-]+|\[[\w:.%]+\]):[0-9]+({Separator}|$)";
+
+    /// <summary>Splits a text into its addresses. A separator counts only before another address, because paths may contain one, too.</summary>
+    public static string[] Split(string text) => [.. Gap().Split(text).Where(part => part.Length > 0)];
+
+    /// <summary>Returns all addresses of a text as <see cref="Parse"/> does, or null if a part of it is no address.</summary>
+    public static string[]? ParseAll(string text)
+    {
+        var parts = Split(text);
+        string[] addresses = [.. parts.Select(Parse).OfType<string>()];
+        return addresses.Length == parts.Length ? addresses : null;
+    }
 
     /// <summary>
     /// Returns an address in the one form in which peers compare and tell it: completed, with scheme and host in small letters, and a host beyond ASCII
     /// as in DNS. A bare <c>host:port</c> means <c>ws://host:port/overlay</c>.
     /// </summary>
-    /// <returns>The address, or null if the text is none.</returns>
+    /// <returns>The address, or null if the text is none, or several.</returns>
     public static string? Parse(string text)
     {
         var url = text.Contains("://", StringComparison.Ordinal) ? text : HasPort(text) ? $"ws://{text}" : "";
-        if (!Uri.TryCreate(url, UriKind.Absolute, out var uri) || uri.Scheme is not ("ws" or "wss") || uri.Host.Length == 0)
+        if (!Uri.TryCreate(url, UriKind.Absolute, out var uri) || uri.Scheme is not ("ws" or "wss") || uri.Host.Length == 0 || Split(text).Length > 1)
             return null;
 
         var host = uri.HostNameType == UriHostNameType.IPv6 ? $"[{uri.IdnHost}]" : uri.IdnHost;
@@ -33,6 +50,9 @@ internal static class PeerAddress
 
     /// <summary>Whether an address leads over a network, and not to a peer of this process.</summary>
     public static bool IsOfNetwork(string address) => address.Contains("://", StringComparison.Ordinal);
+
+    [GeneratedRegex($"^{Separator}+|(?<!{Separator})(?>{Separator}+)(?=$|{StartOfAddress})", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture)]
+    private static partial Regex Gap();
 
     private static bool HasPort(string text) =>
         ushort.TryParse(text.AsSpan(text.LastIndexOf(':') + 1), NumberStyles.None, CultureInfo.InvariantCulture, out _) && text.Contains(':', StringComparison.Ordinal);

@@ -17,6 +17,7 @@ public static class SeedSource
     /// <summary>
     /// Reads a source: the address of a peer, <c>ws://host:port/overlay</c> or <c>wss://…</c>, with or without the path, or <c>host:port</c>;
     /// <c>dns://name:port</c> for every peer behind a name; or <c>file:PATH</c> for a file with one address a line.
+    /// Spaces, commas or semicolons separate the addresses of several peers.
     /// </summary>
     /// <param name="text">What the user wrote.</param>
     /// <param name="source">The source, if the text has one of these forms.</param>
@@ -27,9 +28,9 @@ public static class SeedSource
             return false;
         if (text.StartsWith(FilePrefix, StringComparison.Ordinal))
             source = text.Length > FilePrefix.Length ? new FileSeeds(text[FilePrefix.Length..]) : null;
-        else if (PeerAddress.Parse(text) is { } address)
-            source = new AddressSeed(address);
-        else if (Uri.TryCreate(text, UriKind.Absolute, out var name) && name is { Scheme: "dns", Host.Length: > 0, Port: > 0 })
+        else if (PeerAddress.ParseAll(text) is [_, ..] addresses)
+            source = new AddressSeed(addresses);
+        else if (PeerAddress.Split(text) is [_] && Uri.TryCreate(text, UriKind.Absolute, out var name) && name is { Scheme: "dns", Host.Length: > 0, Port: > 0 })
             source = new DnsSeeds(name.IdnHost, name.Port, name.AbsolutePath);
 
         return source is not null;

@@ -1,4 +1,5 @@
 using System.Text;
+using HyperToken.UserInput;
 
 namespace HyperToken.Seeds;
 
@@ -8,11 +9,7 @@ namespace HyperToken.Seeds;
 /// </summary>
 internal sealed class TextLines
 {
-    /// <summary>Stands for bytes that are no text in the file's encoding. Unicode sets this character aside, so no text contains it.</summary>
-    public const char Undecodable = '\uFFFF';
-
     private const char ByteOrderMark = '\uFEFF';
-    private static readonly Encoding Utf8 = Encoding.GetEncoding("utf-8", EncoderFallback.ReplacementFallback, new DecoderReplacementFallback($"{Undecodable}"));
 
     private readonly TextReader _source;
     private readonly int _maxLength;
@@ -28,7 +25,7 @@ internal sealed class TextLines
     /// <param name="source">The text.</param>
     /// <param name="maxLength">How many characters of a line to return at most.</param>
     public TextLines(Stream source, int maxLength)
-        : this(new StreamReader(source, Utf8), maxLength)
+        : this(new StreamReader(source, SavedText.Utf8), maxLength)
     {
     }
 

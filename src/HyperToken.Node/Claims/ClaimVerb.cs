@@ -54,7 +54,8 @@ internal static class ClaimVerb
             var run = options.Read(parsed);
             using var author = PeerSetup.OpenKeys(parsed.GetValue(keyFile), warning => error.WriteLine($"hypertoken: {warning}"));
             using var signals = new StopSignals(cancellation);
-            return await run.RunAsync(command.Name, about, peer => peer.ClaimAsync(about, claimed, end, author), signals.Token);
+            return await run.RunAsync(
+                command.Name, about, peer => new TypedKey(about, error).ClaimAsync(spelling => peer.ClaimAsync(spelling, claimed, end, author)), signals.Token);
         });
         command.Options.Add(new HelpOption { Action = new VerbHelp(Help) });
         return command;

@@ -34,7 +34,7 @@ internal static class FindVerb
             var about = parsed.GetValue(key)!;
             var run = options.Read(parsed);
             using var signals = new StopSignals(cancellation);
-            return await run.RunAsync(command.Name, about, peer => peer.FindClaimAsync(about), signals.Token);
+            return await run.RunAsync(command.Name, about, new TypedKey(about, parsed.InvocationConfiguration.Error).FindAsync, signals.Token);
         });
         command.Options.Add(new HelpOption { Action = new VerbHelp(Help) });
         return command;

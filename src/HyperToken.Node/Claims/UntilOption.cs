@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using HyperToken.Overlay.Claims;
+using HyperToken.UserInput;
 
 namespace HyperToken.Node.Claims;
 
@@ -10,7 +11,7 @@ internal static class UntilOption
     /// <summary>A claim must last for a minute when the network gets it, and joining the network takes time.</summary>
     private static readonly TimeSpan Shortest = 2 * Claim.MinLifetime;
 
-    private static readonly string[] DateFormats = ["yyyy-MM-dd", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd'T'HH:mm:ssK"];
+    private static readonly string[] DateFormats = ["yyyy-MM-dd", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd'T'HH:mm:ssK", "yyyy-MM-dd HH:mmK", "yyyy-MM-dd HH:mm:ssK"];
 
     public static Option<string> Create()
     {
@@ -32,20 +33,9 @@ internal static class UntilOption
     /// <summary>The end of the claim, or null if the text does not name one or no claim can end then.</summary>
     public static DateTimeOffset? TryParse(string? text, DateTimeOffset now)
     {
-        var lifetime = LifetimeOf(text) ?? DateOf(text) - now;
+        var lifetime = Units.ReadTime(text ?? "") ?? DateOf(text) - now;
         return lifetime >= Shortest && lifetime <= Claim.MaxLifetime ? now + lifetime : null;
     }
-
-    private static TimeSpan? LifetimeOf(string? text) =>
-        text is [.. var digits, var unit] && ushort.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-            ? unit switch
-            {
-                'm' => TimeSpan.FromMinutes(number),
-                'h' => TimeSpan.FromHours(number),
-                'd' => TimeSpan.FromDays(number),
-                _ => null,
-            }
-            : null;
 
     private static DateTimeOffset? DateOf(string? text) =>
         DateTimeOffset.TryParseExact(text, DateFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var date) ? date : null;

@@ -19,6 +19,7 @@ internal sealed class ClusterOptions
     {
         Description = "A node that is in the cluster already; repeat the option to name several. Without any, this is the first node. SYSTEM is the name of its actor system, if it is a service of yours",
         HelpName = "[SYSTEM@]HOST:PORT",
+        CustomParser = JoinOptions.SplitAddresses,
     };
 
     /// <summary>Adds the options to a verb.</summary>

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Net;
+using HyperToken.UserInput;
 
 namespace HyperToken.Node.CommandLine;
 
@@ -32,5 +33,5 @@ internal static class EndpointOption
 
     /// <summary>The endpoint, or null if the text is not one. An address without a port is not enough.</summary>
     public static IPEndPoint? TryParse(string? text) =>
-        text is not null && text.LastIndexOf(':') > text.LastIndexOf(']') && IPEndPoint.TryParse(text, out var endpoint) ? endpoint : null;
+        text is not null && text.LastIndexOf(':') > text.LastIndexOf(']') && IPEndPoint.TryParse(Localhost.Resolve(text), out var endpoint) ? endpoint : null;
 }

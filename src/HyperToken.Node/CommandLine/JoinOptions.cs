@@ -9,8 +9,9 @@ internal sealed class JoinOptions
 {
     private readonly Option<string[]> _join = new("--join")
     {
-        Description = "A bootstrap peer, through which to join the network; see below. Repeat the option to name several. The peer tries them until one answers",
+        Description = "A bootstrap peer, through which to join the network; see below. Repeat the option, or use commas, to name several. The peer tries them until one answers",
         HelpName = "ADDRESS",
+        CustomParser = SplitAddresses,
     };
 
     private readonly Option<string?> _contacts = new("--contacts")
@@ -35,6 +36,10 @@ internal sealed class JoinOptions
           dns://name:port  all addresses of a name, resolved again as long as the peer knows nobody
           file:PATH        a file with one address per line, read again as long as the peer knows nobody
         """;
+
+    /// <summary>Reads the values of an option, each of which may hold several addresses. An empty value stays, so that it is refused.</summary>
+    public static string[] SplitAddresses(ArgumentResult values) =>
+        [.. values.Tokens.SelectMany(token => PeerAddress.Split(token.Value).DefaultIfEmpty(token.Value))];
 
     /// <summary>Adds the options to a verb.</summary>
     public void AddTo(Command command)

@@ -1,42 +1,105 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
+using HyperToken.Configuration;
+using HyperToken.UserInput;
 
 namespace HyperToken.Node.Configuration;
 
 /// <summary>Reads the file of <c>--config</c>, and refuses one that would not do what its author expects.</summary>
-internal static class ConfigFile
+internal static partial class ConfigFile
 {
     /// <summary>Reads a HOCON file.</summary>
     /// <param name="path">The file.</param>
     /// <param name="variable">Returns the value of an environment variable, or null.</param>
+    /// <param name="error">Gets a warning about a mistake with which the program can run.</param>
     /// <exception cref="UsageException">The file cannot be read, is not HOCON, or has a setting outside its section.</exception>
-    public static Config Read(string path, Func<string, string?> variable)
+    public static Config Read(string path, Func<string, string?> variable, TextWriter error)
+    {
+        var hocon = ReadText(path);
+        if (SavedText.FindWrongLine(HoconSyntax.WithoutComments(hocon)) is { } wrongLine)
+            throw new UsageException($"--config {path}: {wrongLine}");
+
+        var syntax = new HoconSyntax(hocon);
+        if (syntax.HasBrokenList)
+            throw NotHocon("a list in it has a } too many");
+
+        try
+        {
+            var config = Parse(HoconVariables.Insert(hocon, Parse, variable));
+            if (IsEndless(config.Root, new HashSet<HoconValue>(ReferenceEqualityComparer.Instance)))
+                throw NotHocon("a ${…} in it refers to itself");
+            if (config.Root?.GetObject()?.Items.FirstOrDefault(item => item.Value.Values.Count == 0) is { Key: { } name })
+                throw NotHocon($"'{name}' has no value; settings look like NAME = VALUE");
+            if (MisplacedSettings.Find(config) is var (found, place))
+            {
+                throw syntax.FirstMistake is { } cause
+                    ? NotHocon(cause)
+                    : new UsageException($"--config {path}: {found} has no effect where it stands; it belongs at {place}.");
+            }
+
+            if (syntax.FirstMistake is { } mistake)
+            {
+                // If a setting is wrong, the mistake is the likely cause, and the better message.
+                HyperTokenSettings.Create(config);
+                error.WriteLine($"hypertoken: --config {path} may be misread: {mistake}.");
+            }
+
+            AkkaNumbers.Prepare(config, warning => error.WriteLine($"hypertoken: --config {path}: {warning}."));
+            return config;
+        }
+        catch (Exception wrong) when (wrong is FormatException or NotSupportedException or ArgumentException or ConfigurationException or HyperTokenConfigurationException)
+        {
+            throw NotHocon(wrong.Message.TrimEnd('.'));
+        }
+
+        UsageException NotHocon(string problem) => new($"--config {path} is not HOCON: {syntax.FirstMistake ?? problem}. See hocon/peer.conf for an example.");
+    }
+
+    /// <summary>Whether a file refers to an environment variable.</summary>
+    public static bool Uses(string path, string variable)
     {
         try
         {
-            // Akka.NET does not know the line ends of old systems: a comment would swallow the rest of the file.
-            var config = Parse(HoconVariables.Insert(File.ReadAllText(path).ReplaceLineEndings("\n"), Parse, variable));
-            if (IsEndless(config.Root, new HashSet<HoconValue>(ReferenceEqualityComparer.Instance)))
-                throw new ConfigurationException("a ${…} in it refers to itself");
-            if (config.Root?.GetObject()?.Items.FirstOrDefault(item => item.Value.Values.Count == 0) is { Key: { } name })
-                throw new ConfigurationException($"'{name}' has no value; settings look like NAME = VALUE");
-            if (MisplacedSettings.Find(config) is var (found, place))
-                throw new UsageException($"--config {path}: {found} has no effect where it stands; it belongs at {place}.");
-
-            return config;
+            // A pipe has no length, and can be read only once.
+            return (File.ResolveLinkTarget(path, returnFinalTarget: true) ?? new FileInfo(path)) is FileInfo { Length: > 0 }
+                && SavedText.Read(path).Contains($"{variable}}}", StringComparison.Ordinal);
         }
-        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        catch (Exception failed) when (IsUnreadable(failed))
         {
-            throw new UsageException($"--config {path} cannot be read: {unreadable.Message} Name a readable HOCON file.");
-        }
-        catch (Exception wrong) when (wrong is FormatException or ConfigurationException)
-        {
-            throw new UsageException($"--config {path} is not HOCON: {FirstLine(wrong.Message)} See hocon/peer.conf for an example.");
+            // Read reports it.
+            return false;
         }
     }
 
-    private static Config Parse(string hocon) =>
-        ConfigurationFactory.ParseString(hocon, _ => throw new ConfigurationException("it includes another file, which is not supported"));
+    private static string ReadText(string path)
+    {
+        try
+        {
+            // Akka.NET knows only line feeds as line ends, and does not see an = that is the last character.
+            return SavedText.Read(path).ReplaceLineEndings("\n") + "\n";
+        }
+        catch (Exception failed) when (IsUnreadable(failed))
+        {
+            throw new UsageException($"--config {path} cannot be read: {failed.Message} Name a readable HOCON file.");
+        }
+    }
+
+    private static bool IsUnreadable(Exception failed) => failed is IOException or UnauthorizedAccessException or ArgumentException;
+
+    private static Config Parse(string hocon)
+    {
+        try
+        {
+            return ConfigurationFactory.ParseString(hocon, _ => throw new ConfigurationException("it includes another file, which is not supported"));
+        }
+        catch (FormatException wrong) when (UnknownToken().Match(wrong.Message) is { Success: true } token)
+        {
+            var position = int.Parse(token.Groups["position"].Value, CultureInfo.InvariantCulture);
+            throw new FormatException($"line {HoconSyntax.LineAt(hocon, position)} has a '{hocon[position]}' where a name is expected", wrong);
+        }
+    }
 
     /// <summary>Whether a value contains itself. Akka.NET would end the process when it reads one.</summary>
     private static bool IsEndless(HoconValue? value, HashSet<HoconValue> around)
@@ -58,6 +121,6 @@ internal static class ConfigFile
         return isEndless;
     }
 
-    /// <summary>The parser's other lines draw an arrow below the mistake, which makes no sense on one line.</summary>
-    private static string FirstLine(string message) => message.Split(['\r', '\n'], 2)[0].TrimEnd(':', ' ', '.') + ".";
+    [GeneratedRegex("^Unknown token at position (?<position>[0-9]+)")]
+    private static partial Regex UnknownToken();
 }

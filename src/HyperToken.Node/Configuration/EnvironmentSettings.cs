@@ -60,14 +60,16 @@ internal sealed class EnvironmentSettings
 
     private static IEnumerable<string> EntriesOf(string list)
     {
+        // Quotes are a nuisance in environment variables, and HOCON demands them around addresses.
+        var unquoted = list[1..^1].Split(',', StringSplitOptions.TrimEntries);
+        var hocon = $"list = {list}";
         try
         {
-            return ConfigurationFactory.ParseString($"list = {list}").GetStringList("list");
+            return new HoconSyntax(hocon).HasBrokenList ? unquoted : ConfigurationFactory.ParseString(hocon).GetStringList("list");
         }
-        catch (Exception unquoted) when (unquoted is FormatException or ConfigurationException)
+        catch (Exception wrong) when (wrong is FormatException or ConfigurationException)
         {
-            // Quotes are a nuisance in environment variables, and HOCON demands them around addresses.
-            return list[1..^1].Split(',', StringSplitOptions.TrimEntries);
+            return unquoted;
         }
     }
 }

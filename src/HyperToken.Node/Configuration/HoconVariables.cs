@@ -79,7 +79,7 @@ internal static class HoconVariables
                 Next();
 
             if (_end is { } end && !string.IsNullOrWhiteSpace(_result.ToString(end, _result.Length - end)))
-                throw new ConfigurationException($"line {LineAt(end)} closes more than was opened, so nothing after it would count");
+                throw new ConfigurationException($"line {HoconSyntax.LineAt(Result, end)} closes more than was opened, so nothing after it would count");
         }
 
         public string Result => _result.ToString();
@@ -166,8 +166,6 @@ internal static class HoconVariables
             _result.Append(_text, _at, next - _at);
             _at = next;
         }
-
-        private int LineAt(int end) => 1 + _result.ToString(0, end).Count(character => character == '\n');
 
         private int IndexOrEnd(int index) => index < 0 ? _text.Length : index;
 

@@ -7,6 +7,7 @@ using HyperToken.Node.Logs;
 using HyperToken.Node.Reporting;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Status;
+using HyperToken.Seeds;
 
 namespace HyperToken.Node.Peer;
 
@@ -22,7 +23,7 @@ internal sealed class NetworkOptions
         """;
 
     /// <summary>The environment variable with the default of <c>--advertise</c>. Docker Swarm can put the name of a task there, but not into a command.</summary>
-    private const string AdvertiseVariable = "HYPERTOKEN_ADVERTISE";
+    public const string AdvertiseVariable = "HYPERTOKEN_ADVERTISE";
 
     private readonly Option<string> _listen;
     private readonly JoinOptions _join = new();
@@ -126,5 +127,6 @@ internal sealed class NetworkOptions
     };
 
     private static bool IsAddress(string text) =>
-        text.Length <= Contact.MaxAddressLength && Uri.TryCreate(text, UriKind.Absolute, out var uri) && uri.Scheme is ("ws" or "wss");
+        text.Length <= Contact.MaxAddressLength && Uri.TryCreate(text, UriKind.Absolute, out var uri) && uri.Scheme is ("ws" or "wss")
+        && PeerAddress.Split(text) is [_];
 }

@@ -8,6 +8,8 @@ internal static class PeerHelp
     public const string Text = $"""
         {JoinOptions.Help}
 
+        {EnvironmentOptions.Help}
+
         The peer runs until Ctrl-C or SIGTERM and then leaves the network in order. The end of its input does not stop it.
 
         {NetworkOptions.ExitCodes}

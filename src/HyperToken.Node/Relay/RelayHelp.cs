@@ -9,6 +9,8 @@ internal static class RelayHelp
     public const string Text = $"""
         {JoinOptions.Help}
 
+        {EnvironmentOptions.Help}
+
         Clients connect as they do to HyperToken's original relay: new PeerConnection("ws://127.0.0.1:3000"). Clients of all joined relays see and reach each other. GET /health tells how many there are.
 
         The relay runs until Ctrl-C or SIGTERM, then tells its clients and leaves the network in order.

@@ -11,4 +11,7 @@ internal enum OutputFormat
 
     /// <summary>Comma-separated values.</summary>
     Csv = 2,
+
+    /// <summary>Values with decimal commas, separated by semicolons.</summary>
+    CsvWithDecimalComma = 3,
 }

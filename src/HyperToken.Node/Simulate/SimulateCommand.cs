@@ -30,6 +30,7 @@ internal sealed class SimulateCommand
     };
 
     private readonly Option<bool> _csv = new("--csv") { Description = "Write comma-separated values to standard output, and nothing else" };
+    private readonly Option<bool> _decimalComma = new("--decimal-comma") { Description = "With --csv: write 80,987 for 80.987, and semicolons between the values, as spreadsheets in much of Europe expect" };
     private readonly Option<bool> _json = new("--json") { Description = "Write a JSON array to standard output, and nothing else" };
 
     private readonly Option<int?> _seeds = NumberOption.Of("--seeds", "Make every run with so many random seeds: --seed and those after it", 1, 10_000);
@@ -39,7 +40,7 @@ internal sealed class SimulateCommand
 
     private SimulateCommand(SimulationRunner simulator, FaultSearcher searcher) => (_simulator, _searcher) = (simulator, searcher);
 
-    private IReadOnlyList<Option> OutputOptions => [_scenario, _seeds, _plot, _csv, _json];
+    private IReadOnlyList<Option> OutputOptions => [_scenario, _seeds, _plot, _csv, _decimalComma, _json];
 
     public static Command Create(SimulationRunner simulator, FaultSearcher searcher)
     {
@@ -64,7 +65,11 @@ internal sealed class SimulateCommand
     private Func<CancellationToken, int> PrepareRuns(ParseResult parsed)
     {
         var (output, error) = (parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error);
-        return new SimulateRun(Read(parsed), _simulator, RunProgress.On(error), output, error).Run;
+        var settings = Read(parsed);
+        foreach (var warning in OptionWarnings.OfCommas(Given(parsed)).Concat(OptionWarnings.OfIdleOptions(settings.Runs)))
+            error.WriteLine($"hypertoken: {warning}");
+
+        return new SimulateRun(settings, _simulator, RunProgress.On(error), output, error).Run;
     }
 
     private Func<CancellationToken, int> PrepareSearch(ParseResult parsed, int seeds)
@@ -79,10 +84,13 @@ internal sealed class SimulateCommand
     {
         var json = parsed.GetValue(_json);
         var csv = parsed.GetValue(_csv);
+        var decimalComma = parsed.GetValue(_decimalComma);
+        if (decimalComma && !csv)
+            throw new UsageException("--decimal-comma makes no sense without --csv.");
         if (json && csv)
             throw new UsageException("--json and --csv cannot both be written to standard output; give one of them.");
 
-        var format = json ? OutputFormat.Json : csv ? OutputFormat.Csv : OutputFormat.Tables;
+        var format = json ? OutputFormat.Json : decimalComma ? OutputFormat.CsvWithDecimalComma : csv ? OutputFormat.Csv : OutputFormat.Tables;
         var plots = parsed.GetValue(_plot) is { } path ? new PlotFolder(path) : null;
         return SimulateSettings.Compose(parsed.GetValue(_scenario), WithSeeds([.. Given(parsed)], parsed.GetValue(_seeds)), format, plots);
     }

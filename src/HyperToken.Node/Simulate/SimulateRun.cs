@@ -66,6 +66,7 @@ internal sealed class SimulateRun(
     {
         OutputFormat.Json => ResultsJson.Format(results),
         OutputFormat.Csv => ResultsCsv.Format(results),
+        OutputFormat.CsvWithDecimalComma => ResultsCsv.FormatWithDecimalComma(results),
         _ when results.Count == 0 => "",
         _ => $"{(settings.Title is null ? "" : $"{settings.Title}\n\n")}{SimulationReport.Format(Options, results)}",
     };

@@ -40,7 +40,8 @@ internal sealed record SimulateSettings
         catch (SimulationOptionsException wrong)
         {
             var option = SimulationSettings.Find(wrong.Field)?.OptionName ?? wrong.Field;
-            throw new UsageException($"{option} {wrong.Problem}; allowed: {wrong.Allowed}");
+            var commas = OptionWarnings.OfCommas(given.Where(one => one.Key.Name == wrong.Field));
+            throw new UsageException(string.Join(". ", commas.Prepend($"{option} {wrong.Problem}; allowed: {wrong.Allowed}")));
         }
         catch (ScenarioException wrong)
         {

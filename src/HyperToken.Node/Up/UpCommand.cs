@@ -6,6 +6,7 @@ using HyperToken.Links;
 using HyperToken.Node.CommandLine;
 using HyperToken.Node.Inspect;
 using HyperToken.Node.Logs;
+using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Supernode;
 
 namespace HyperToken.Node.Up;
@@ -75,6 +76,9 @@ internal sealed class UpCommand
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellation)
     {
         var settings = Read(parsed);
+        if (parsed.GetValue(_ttl) is not null && settings.HyperToken.Peer is { Strategy: not (RoutingStrategy.Naive or RoutingStrategy.Auto), Broadcast.Plan: not BroadcastPlan.Epidemic })
+            await parsed.InvocationConfiguration.Error.WriteLineAsync("hypertoken: --ttl changes nothing here: broadcasts along a tree always have 64 hops.");
+
         var terminal = new UpTerminal(settings);
         using var signals = new StopSignals(cancellation);
         var lines = terminal.OpenLines();

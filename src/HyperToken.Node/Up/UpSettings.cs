@@ -54,7 +54,7 @@ internal sealed record UpSettings
         return ConfigurationFactory.ParseString(commandLine.ToString())
             .WithFallback(ActorSystemConfig.Forced)
             .WithFallback(EnvironmentSettings.Current.Config)
-            .WithFallback(path is null ? Config.Empty : ConfigFile.Read(path, Environment.GetEnvironmentVariable))
+            .WithFallback(path is null ? Config.Empty : ConfigFile.Read(path, Environment.GetEnvironmentVariable, Console.Error))
             .WithFallback(ActorSystemConfig.Defaults);
     }
 

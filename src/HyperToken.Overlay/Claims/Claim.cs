@@ -78,6 +78,7 @@ public sealed class Claim
     private static ReadOnlySpan<byte> Domain => "hypertoken claim v1\0"u8;
 
     /// <summary>Returns the key for a text: the SHA-256 of its UTF-8 bytes.</summary>
+    /// <remarks>Every byte counts: a space at the end, or another Unicode spelling of a letter, makes another key. Trim and normalize what people type.</remarks>
     public static PeerId KeyOf(string text)
     {
         ArgumentNullException.ThrowIfNull(text);

@@ -1,4 +1,5 @@
 using System.Net;
+using HyperToken.UserInput;
 
 namespace HyperToken.Relay.Admin;
 
@@ -34,7 +35,7 @@ public sealed record AdminSettings
     public static AdminSettings Parse(string listen, string? token = null)
     {
         ArgumentNullException.ThrowIfNull(listen);
-        var text = listen.StartsWith("localhost:", StringComparison.OrdinalIgnoreCase) ? $"{IPAddress.Loopback}{listen[9..]}" : listen;
+        var text = Localhost.Resolve(listen);
         if (!text.Contains(':') || !IPEndPoint.TryParse(text, out var address) || !HasPort(text))
             throw new AdminSettingsException($"'{listen}' is no address to listen on; give one as 127.0.0.1:9100 or [::1]:9100.");
 

@@ -55,7 +55,8 @@ export class HyperToken extends Client {
 
     /**
      * Claims that a key has a value. If somebody claims another value for it before the claim ends, everybody hears of it.
-     * @param key Text or bytes of any length. The network sees only their hash.
+     * @param key Text or bytes of any length. The network sees only their hash, so every byte counts:
+     * pass what people type as `text.trim().normalize()`.
      * @param value At most 4,096 bytes, readable for everybody.
      * @param until The end, in 1 minute to 366 days.
      * @param author The key that signs; by default the client's own.

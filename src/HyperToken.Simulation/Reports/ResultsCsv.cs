@@ -10,38 +10,42 @@ namespace HyperToken.Simulation.Reports;
 /// </summary>
 public static class ResultsCsv
 {
-    private static readonly (string Name, Func<SimulationResult, string?> Value)[] Columns =
-    [
-        ("case", result => Quote(result.Case)),
-        ("topology", result => EnumText.Write(result.Topology)),
-        ("plan", result => EnumText.Write(result.Plan)),
-        ("build", result => EnumText.Write(result.Build)),
-        ("peers", result => Number(result.Peers)),
-        ("seed", result => $"{result.Seed}"),
-        .. ResultFigures.All.Select(figure => (figure.Name, (Func<SimulationResult, string?>)(result => Number(figure.Of(result))))),
-        ("traceHash", result => result.TraceHash),
-        ("partial", result => result.IsPartial ? "true" : "false"),
-    ];
-
     /// <summary>Formats a header line, then one line per result. Settings that are tried with several values have the last columns.</summary>
-    public static string Format(IReadOnlyList<SimulationResult> results)
+    public static string Format(IReadOnlyList<SimulationResult> results) => Write(results, separator: ',', decimalMark: '.');
+
+    /// <summary>Formats the same lines with decimal commas, and semicolons between the values, as spreadsheets in much of Europe expect.</summary>
+    public static string FormatWithDecimalComma(IReadOnlyList<SimulationResult> results) => Write(results, separator: ';', decimalMark: ',');
+
+    private static string Write(IReadOnlyList<SimulationResult> results, char separator, char decimalMark)
     {
         ArgumentNullException.ThrowIfNull(results);
-        var swept = results.SelectMany(result => result.Swept?.Keys ?? []).Distinct().Except(Columns.Select(column => column.Name));
-        (string Name, Func<SimulationResult, string?> Value)[] columns =
+        Column[] columns =
         [
-            .. Columns,
-            .. swept.Select(name => (name, (Func<SimulationResult, string?>)(result => Quote(result.Swept?.GetValueOrDefault(name))))),
+            new("case", result => result.Case),
+            new("topology", result => EnumText.Write(result.Topology)),
+            new("plan", result => EnumText.Write(result.Plan)),
+            new("build", result => EnumText.Write(result.Build)),
+            new("peers", result => Number(result.Peers)),
+            new("seed", result => $"{result.Seed}"),
+            .. ResultFigures.All.Select(figure => new Column(figure.Name, result => Number(figure.Of(result)))),
+            new("traceHash", result => result.TraceHash),
+            new("partial", result => result.IsPartial ? "true" : "false"),
         ];
-        var text = new StringBuilder().AppendJoin(',', columns.Select(column => column.Name)).Append('\n');
+        var swept = results.SelectMany(result => result.Swept?.Keys ?? []).Except(columns.Select(column => column.Name));
+        columns = [.. columns, .. swept.Select(name => new Column(name, result => Setting(result.Swept?.GetValueOrDefault(name))))];
+        var text = new StringBuilder().AppendJoin(separator, columns.Select(column => column.Name)).Append('\n');
         foreach (var result in results)
-            text.AppendJoin(',', columns.Select(column => column.Value(result))).Append('\n');
+            text.AppendJoin(separator, columns.Select(column => Quote(column.Value(result), separator))).Append('\n');
 
         return text.ToString();
+
+        string? Number(double? value) => value is { } number ? NumberText.Write(number).Replace('.', decimalMark) : null;
+
+        string? Setting(string? value) => value is not null && NumberText.Read(value) is not null ? value.Replace('.', decimalMark) : value;
     }
 
-    private static string? Quote(string? text) =>
-        text?.AsSpan().IndexOfAny(",\"\r\n") >= 0 ? $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : text;
+    private static string? Quote(string? text, char separator) =>
+        text?.IndexOfAny([separator, '"', '\r', '\n']) >= 0 ? $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : text;
 
-    private static string? Number(double? value) => value is { } number ? NumberText.Write(number) : null;
+    private sealed record Column(string Name, Func<SimulationResult, string?> Value);
 }

@@ -1,4 +1,5 @@
 using HyperToken.Simulation.Options;
+using HyperToken.UserInput;
 
 namespace HyperToken.Simulation.Scenarios;
 
@@ -35,7 +36,7 @@ public sealed class Scenario
 
         try
         {
-            return Parse(File.ReadAllText(nameOrPath), nameOrPath);
+            return Parse(SavedText.Read(nameOrPath), nameOrPath);
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or ArgumentException)
         {

@@ -1,13 +1,16 @@
 using System.Globalization;
+using System.Text;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using HyperToken.Simulation.Options;
 using HyperToken.Simulation.Options.Settings;
 using HyperToken.Simulation.Results;
+using HyperToken.UserInput;
 
 namespace HyperToken.Simulation.Scenarios;
 
 /// <summary>Reads a scenario from JSON, and reports where it is invalid.</summary>
-internal sealed class ScenarioReader(string source)
+internal sealed partial class ScenarioReader(string source)
 {
     private const string NameField = "name";
     private const string DescriptionField = "description";
@@ -23,6 +26,9 @@ internal sealed class ScenarioReader(string source)
 
     public Scenario Read(string json)
     {
+        if (SavedText.FindWrongLine(WithoutComments(json)) is { } wrongLine)
+            throw Wrong(null, wrongLine);
+
         try
         {
             using var document = JsonDocument.Parse(json, Lenient);
@@ -30,7 +36,7 @@ internal sealed class ScenarioReader(string source)
         }
         catch (JsonException wrong)
         {
-            throw Wrong(null, $"it is not JSON, from line {wrong.LineNumber + 1}, byte {wrong.BytePositionInLine + 1} on");
+            throw Wrong(null, $"it is not JSON, from line {wrong.LineNumber + 1}, byte {wrong.BytePositionInLine + 1} on: {TextAt(json, wrong)}");
         }
         catch (InvalidOperationException)
         {
@@ -38,6 +44,21 @@ internal sealed class ScenarioReader(string source)
             throw Wrong(null, "it contains text that is not valid Unicode");
         }
     }
+
+    private static string TextAt(string json, JsonException wrong)
+    {
+        const int Shown = 20;
+        var line = json.Split('\n').ElementAtOrDefault((int)(wrong.LineNumber ?? 0)) ?? "";
+        var rest = Encoding.UTF8.GetString([.. Encoding.UTF8.GetBytes(line).Skip((int)(wrong.BytePositionInLine ?? 0))]).Trim();
+        return rest.Length == 0 ? "something is missing there" : $"'{string.Concat(rest.Where(character => !char.IsControl(character)).Take(Shown))}'";
+    }
+
+    /// <summary>The encoding of a comment does not matter. Its line ends stay, so that lines keep their numbers.</summary>
+    private static string WithoutComments(string json) =>
+        TextOrComment().Replace(json, part => part.Value[0] == '"' ? part.Value : new string('\n', part.ValueSpan.Count('\n')));
+
+    [GeneratedRegex("""//.*|"(\\.|[^"\\])*"|/\*[\s\S]*?\*/""")]
+    private static partial Regex TextOrComment();
 
     private Scenario Read(JsonElement root) => root.ValueKind switch
     {

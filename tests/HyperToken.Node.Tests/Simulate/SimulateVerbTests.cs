@@ -209,6 +209,39 @@ public sealed class SimulateVerbTests
         Assert.Equal((2, "hypertoken: --seeds counts from --seed, which is '1,2'; give --seed one whole number, or leave out --seeds.\n"), (exitCode, error));
     }
 
+    [Theory]
+    [InlineData("--peers", "1,500", 0, "--peers 1,500 is a list of 2 values, each for a run of its own; for one number, write 1500.")]
+    [InlineData("--rate", "2,5", 0, "write 2.5.")]
+    [InlineData("--rate", "1,500", 0, "write 1500 or 1.500.")]
+    [InlineData("--peers", "100,000", 2, "write 100000.")]
+    [InlineData("--crash", "0,125", 2, "write 0.125.")]
+    public async Task A_list_that_looks_like_one_number_is_explained(string option, string value, int expected, string said)
+    {
+        var (exitCode, _, error, _) = await RunAsync(option, value);
+
+        Assert.Equal(expected, exitCode);
+        Assert.EndsWith(said, Assert.Single(error.Trim().Split('\n')));
+    }
+
+    [Fact]
+    public async Task Sizes_and_times_take_units()
+    {
+        var run = Assert.Single((await RunAsync("--size", "512 KB", "--large", "1MiB@2", "--bandwidth", "4mb", "--duration", "1 min")).Runs);
+
+        Assert.Equal((512_000, 1 << 20, 4_000_000, TimeSpan.FromMinutes(1)), (run.Size, run.Large!.Size, run.Bandwidth, run.Duration));
+    }
+
+    [Fact]
+    public async Task Csv_can_have_decimal_commas()
+    {
+        using var scenario = new TemporaryFile("""{ "case": "v1.2; new", "loss": [0.25, 0.5] }""");
+        var points = (await RunAsync("--scenario", scenario.Path, "--csv")).Output;
+        var commas = (await RunAsync("--scenario", scenario.Path, "--csv", "--decimal-comma")).Output;
+
+        Assert.EndsWith(";0,5\n", commas);
+        Assert.Equal(points.Replace(',', ';').Replace('.', ',').Replace("v1,2; new", "\"v1.2; new\""), commas);
+    }
+
     private static string PlotLinesRemoved(string error) =>
         string.Concat(error.Split('\n').Where(line => !line.StartsWith("plot: ", StringComparison.Ordinal)));
 

@@ -24,7 +24,8 @@ internal sealed class ClaimCommand : ISlashCommand
 
         var key = argument[..end];
         var value = Encoding.UTF8.GetBytes(argument[end..].TrimStart());
-        var result = await context.Network.RandomPeer().Peer.ClaimAsync(key, value, DateTimeOffset.UtcNow + Lifetime, Author.Value);
+        var peer = context.Network.RandomPeer().Peer;
+        var result = await new TypedKey(key, Console.Error).ClaimAsync(spelling => peer.ClaimAsync(spelling, value, DateTimeOffset.UtcNow + Lifetime, Author.Value));
         return ClaimsEvent.Of("claim", key, result);
     }
 }
@@ -40,6 +41,6 @@ internal sealed class FindCommand : ISlashCommand
         if (argument.Length == 0 || argument.Contains(' '))
             throw new SlashCommandException("name a key, as in /find coin17");
 
-        return ClaimsEvent.Of("find", argument, await context.Network.RandomPeer().Peer.FindClaimAsync(argument));
+        return ClaimsEvent.Of("find", argument, await new TypedKey(argument, Console.Error).FindAsync(context.Network.RandomPeer().Peer));
     }
 }

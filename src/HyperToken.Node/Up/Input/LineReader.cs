@@ -1,6 +1,7 @@
 using System.Text;
 using System.Threading.Channels;
 using HyperToken.Seeds;
+using HyperToken.UserInput;
 
 namespace HyperToken.Node.Up.Input;
 
@@ -83,9 +84,6 @@ internal sealed class LineReader : ILineSource
         if (isCut || Encoding.UTF8.GetByteCount(line) > _maxBytes)
             return $"it has more than {_maxBytes} bytes, the limit that hypertoken.broadcast.max-payload sets.";
 
-        if (line.Contains(TextLines.Undecodable, StringComparison.Ordinal))
-            return "it is not UTF-8. Save the text as UTF-8, or as UTF-16 with a byte-order mark.";
-
-        return line.Contains('\0', StringComparison.Ordinal) ? "it contains zero bytes. If the text is UTF-16, save it with a byte-order mark, or as UTF-8." : null;
+        return SavedText.ProblemOf(line) is { } problem ? $"it {problem}" : null;
     }
 }

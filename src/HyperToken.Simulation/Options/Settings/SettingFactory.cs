@@ -12,9 +12,6 @@ internal sealed class SettingFactory(SettingGroup group)
 
     private static string Is(string text) => $"is '{text}'";
 
-    /// <summary>Checks the range before the conversion, so that a number that is too large is not truncated.</summary>
-    private static long? InRange(long? value, NumberRange range) => value is { } number && range.Contains(number) ? number : null;
-
     /// <summary>Creates a setting for a whole number.</summary>
     public SimulationSetting Whole(
         string name,
@@ -24,7 +21,7 @@ internal sealed class SettingFactory(SettingGroup group)
         Func<SimulationOptions, long, SimulationOptions> set)
         => new(
             name,
-            (options, text) => InRange(NumberText.ReadWhole(text), range) is { } value ? set(options, value) : null,
+            (options, text) => range.ReadWhole(text) is { } value ? set(options, value) : null,
             options => NumberText.Write(get(options)),
             (options, text) => range.Contains(get(options)) ? null : Is(text))
         {
@@ -49,7 +46,7 @@ internal sealed class SettingFactory(SettingGroup group)
             name,
             (options, text) =>
                 text == None ? set(options, null)
-                : InRange(NumberText.ReadWhole(text), range) is { } value ? set(options, value)
+                : range.ReadWhole(text) is { } value ? set(options, value)
                 : null,
             options => get(options) is { } value ? NumberText.Write(value) : None,
             (options, text) => get(options) is not { } value || range.Contains(value) ? null : Is(text))

@@ -3,15 +3,15 @@ namespace HyperToken.Simulation.Options.Settings.Forms;
 /// <summary>Reads and writes large broadcasts, such as <c>1000000@10</c> for a megabyte in every tenth broadcast.</summary>
 internal static class LargeBroadcastsText
 {
-    private static readonly NumberRange Sizes = new(1, SimulationOptions.MaxSize);
+    private static readonly NumberRange Sizes = new(1, SimulationOptions.MaxSize) { IsOfBytes = true };
     private static readonly NumberRange Distances = new(2, 100_000);
 
     public static readonly string Allowed = $"SIZE@N with SIZE {Sizes} and N {Distances}; or none";
 
     public static LargeBroadcastOptions? Read(string text) =>
         text.Split('@') is [var size, var every]
-        && NumberText.ReadWhole(size) is { } bytes && Sizes.Contains(bytes)
-        && NumberText.ReadWhole(every) is { } distance && Distances.Contains(distance)
+        && Sizes.ReadWhole(size) is { } bytes
+        && Distances.ReadWhole(every) is { } distance
             ? new LargeBroadcastOptions((int)bytes, (int)distance)
             : null;
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using HyperToken.UserInput;
 
 namespace HyperToken.Simulation.Options.Settings.Forms;
 
@@ -17,7 +18,7 @@ internal static class NumberText
 
     /// <summary>Returns null also for times that are too long to represent.</summary>
     public static TimeSpan? ReadSeconds(string text) =>
-        Read(text) is { } seconds && Math.Abs(seconds) <= NumberRange.Seconds.Max ? TimeSpan.FromSeconds(seconds) : null;
+        (Read(text) ?? Units.ReadTime(text)?.TotalSeconds) is { } seconds && Math.Abs(seconds) <= NumberRange.Seconds.Max ? TimeSpan.FromSeconds(seconds) : null;
 
     /// <summary>Returns null also for times that are too long to represent.</summary>
     public static TimeSpan? ReadMilliseconds(string text) =>
@@ -34,6 +35,13 @@ internal sealed record NumberRange(double Min, double Max)
 
     /// <summary>Spans of virtual time in seconds. The maximum is the time for 100,000 broadcasts at the lowest rate.</summary>
     public static readonly NumberRange Seconds = new(0, 100_000_000);
+
+    /// <summary>Whether the numbers count bytes, and so may have a unit.</summary>
+    public bool IsOfBytes { get; init; }
+
+    /// <summary>Reads a whole number. Returns null if it is out of range, so that no conversion truncates it.</summary>
+    public long? ReadWhole(string text) =>
+        (NumberText.ReadWhole(text) ?? (IsOfBytes ? Units.ReadBytes(text) : null)) is { } number && Contains(number) ? number : null;
 
     public bool Contains(double value) => value >= Min && value <= Max;
 

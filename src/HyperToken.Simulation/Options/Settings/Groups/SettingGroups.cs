@@ -79,14 +79,14 @@ internal static class LinkSettings
             "bandwidth",
             "BYTES",
             "Bytes per second that each peer can send, and as many that it can receive",
-            new(1, 1_000_000_000_000),
+            new(1, 1_000_000_000_000) { IsOfBytes = true },
             o => o.Bandwidth,
             (o, bytes) => o with { Bandwidth = bytes }),
         make.WholeOrNone(
             "maxBandwidth",
             "BYTES",
             "Gives each peer a random bandwidth of its own, from --bandwidth to this",
-            new(1, 1_000_000_000_000),
+            new(1, 1_000_000_000_000) { IsOfBytes = true },
             o => o.MaxBandwidth,
             (o, bytes) => o with { MaxBandwidth = bytes }),
         make.WholeOrNone(
@@ -133,7 +133,7 @@ internal static class BroadcastSettings
         make.Whole(
             "size",
             "Payload of each broadcast in bytes",
-            new(0, SimulationOptions.MaxSize),
+            new(0, SimulationOptions.MaxSize) { IsOfBytes = true },
             o => o.Size,
             (o, n) => o with { Size = (int)n }),
         make.FormOrNone(
@@ -149,7 +149,7 @@ internal static class BroadcastSettings
         make.Whole(
             "maxWhole",
             "Longest payload in bytes that is broadcast in one piece; longer ones are cut into chunks",
-            new(16_384, SimulationOptions.MaxSize),
+            new(16_384, SimulationOptions.MaxSize) { IsOfBytes = true },
             o => o.MaxWholeBytes,
             (o, n) => o with { MaxWholeBytes = (int)n }),
         make.WholeOrNone(

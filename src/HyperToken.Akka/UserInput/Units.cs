@@ -1,0 +1,56 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+
+namespace HyperToken.UserInput;
+
+/// <summary>Reads sizes and times with the units that people write, such as <c>512 KB</c> or <c>5 sec</c>.</summary>
+internal static partial class Units
+{
+    /// <summary>Returns the bytes of a size, or null if the text is none or can be read in two ways. As in HOCON, a kB has 1,000 bytes.</summary>
+    public static long? ReadBytes(string text)
+    {
+        // 1.500 kB may mean 1,500 kB, and Mb may mean megabits.
+        if (Split(text) is not var (number, unit) || number.Scale == 3 || unit is "Kb" or "Mb" or "Gb")
+            return null;
+
+        int? bytes = unit.ToLowerInvariant() switch
+        {
+            "b" or "byte" or "bytes" => 1,
+            "kb" => 1_000,
+            "mb" => 1_000_000,
+            "gb" => 1_000_000_000,
+            "k" or "kib" => 1 << 10,
+            "m" or "mib" => 1 << 20,
+            "g" or "gib" => 1 << 30,
+            _ => null,
+        };
+        return (long?)(number * bytes);
+    }
+
+    /// <summary>Returns a span of time, or null if the text is none or can be read in two ways.</summary>
+    public static TimeSpan? ReadTime(string text)
+    {
+        // M may mean months.
+        if (Split(text) is not var (number, unit) || unit == "M")
+            return null;
+
+        long? ticks = unit.ToLowerInvariant() switch
+        {
+            "ms" or "msec" or "msecs" => TimeSpan.TicksPerMillisecond,
+            "s" or "sec" or "secs" or "second" or "seconds" => TimeSpan.TicksPerSecond,
+            "m" or "min" or "mins" or "minute" or "minutes" => TimeSpan.TicksPerMinute,
+            "h" or "hr" or "hrs" or "hour" or "hours" => TimeSpan.TicksPerHour,
+            "d" or "day" or "days" => TimeSpan.TicksPerDay,
+            _ => null,
+        };
+        return number * ticks is { } all and <= long.MaxValue ? new TimeSpan((long)all) : null;
+    }
+
+    private static (decimal Number, string Unit)? Split(string text) =>
+        NumberAndUnit().Match(text) is { Success: true, Groups: var parts }
+            ? (decimal.Parse(parts["number"].Value, CultureInfo.InvariantCulture), parts["unit"].Value)
+            : null;
+
+    [GeneratedRegex(@"^\s*(?<number>[0-9]{1,9}(\.[0-9]{1,9})?)\s*(?<unit>[A-Za-z]+)\s*$")]
+    private static partial Regex NumberAndUnit();
+}

@@ -1,0 +1,111 @@
+using System.Collections;
+using System.CommandLine;
+using System.CommandLine.Help;
+using System.CommandLine.Invocation;
+using System.Text.RegularExpressions;
+using HyperToken.Node.Configuration;
+using HyperToken.Node.Inspect;
+using HyperToken.Node.Peer;
+
+namespace HyperToken.Node.CommandLine;
+
+/// <summary>
+/// Options given by environment variables: <c>HYPERTOKEN_SECRET_FILE=x</c> means <c>--secret-file x</c>, unless the command line has that
+/// option. A variable that has no effect gets a warning.
+/// </summary>
+/// <param name="environment">All environment variables.</param>
+/// <param name="error">Standard error.</param>
+internal sealed partial class EnvironmentOptions(IDictionary environment, TextWriter error)
+{
+    /// <summary>Explains the variables in a verb's help.</summary>
+    public const string Help = "Every option can also be an environment variable: HYPERTOKEN_SECRET_FILE=FILE for --secret-file, HYPERTOKEN_JSON=true for --json. The command line takes precedence.";
+
+    private const string Prefix = "HYPERTOKEN_";
+
+    /// <summary>Their options read these as defaults, so that an image can set them and still run a leaf.</summary>
+    private static readonly string[] Defaults = [EndpointOption.Variable, NetworkOptions.AdvertiseVariable, AskOptions.TokenVariable];
+
+    private readonly SortedDictionary<string, string> _variables = new(
+        environment.Keys.Cast<string>().Where(name => IsMeantAsOption(name, $"{environment[name]}")).ToDictionary(name => name, name => $"{environment[name]}".Trim()),
+        StringComparer.Ordinal);
+
+    /// <summary>Parses a command line together with the variables.</summary>
+    public ParseResult Parse(RootCommand root, string[] args)
+    {
+        var parsed = ParseOnly(root, args);
+        var verb = parsed.CommandResult.Command;
+        if (verb == root || (parsed.Action != verb.Action && parsed.Action is not ParseErrorAction))
+            return parsed;
+
+        var waiting = OptionsOf(verb).Where(option => _variables.ContainsKey(VariableOf(option)) && parsed.GetResult(option) is not { Implicit: false }).ToList();
+
+        // Some options need another one, so try again after each that was added.
+        while (waiting.Find(option => ErrorWith(option) is null) is { } fitting)
+        {
+            waiting.Remove(fitting);
+            args = With(fitting);
+            parsed = ParseOnly(root, args);
+        }
+
+        foreach (var option in waiting)
+            Warn(VariableOf(option), ErrorWith(option)!);
+
+        WarnOfUnknown(root, parsed);
+        return parsed;
+
+        string[] With(Option option) => [args[0], $"{option.Name}={ValueOf(option)}", .. args[1..]];
+
+        string? ErrorWith(Option option) => option is Option<bool> && !bool.TryParse(ValueOf(option), out _)
+            ? "it is neither true nor false"
+            : ParseOnly(root, With(option)).Errors.Select(wrong => wrong.Message).Except(parsed.Errors.Select(wrong => wrong.Message)).FirstOrDefault();
+    }
+
+    private static ParseResult ParseOnly(RootCommand root, string[] args) => root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
+
+    /// <summary>A simulation takes none: the same command has to give the same run everywhere.</summary>
+    private static IEnumerable<Option> OptionsOf(Command verb) => verb.Name == "simulate" ? [] : verb.Options.Where(option => option is not HelpOption);
+
+    private static string VariableOf(Option option) => Prefix + option.Name.TrimStart('-').Replace('-', '_').ToUpperInvariant();
+
+    private string ValueOf(Option option)
+    {
+        var value = _variables[VariableOf(option)];
+        return (option, value.ToLowerInvariant()) switch
+        {
+            (Option<bool>, "1" or "on" or "yes") => "true",
+            (Option<bool>, "0" or "off" or "no") => "false",
+            _ => value,
+        };
+    }
+
+    private void WarnOfUnknown(RootCommand root, ParseResult parsed)
+    {
+        // The other verbs often run in the container of a peer or relay, and see its variables.
+        var verb = parsed.CommandResult.Command;
+        Command[] servers = [.. root.Subcommands.Where(command => command.Name is "peer" or "relay")];
+        Command[] readers = servers.Contains(verb) ? [verb] : [verb, .. servers];
+        var config = verb.Options.FirstOrDefault(option => option.Name == "--config") is { } option ? parsed.GetResult(option)?.Tokens : null;
+        foreach (var name in _variables.Keys.Except(readers.SelectMany(OptionsOf).Select(VariableOf)))
+        {
+            if (config is [var file] && ConfigFile.Uses(file.Value, name))
+                continue;
+
+            var similar = OptionsOf(verb).Select(VariableOf).FirstOrDefault(known => $"{known}_".StartsWith($"{name}_", StringComparison.OrdinalIgnoreCase));
+            Warn(name, $"'hypertoken {verb.Name}' reads no such variable{(similar is null ? "" : $", but it reads {similar}")}");
+        }
+    }
+
+    private void Warn(string variable, string reason) => error.WriteLine($"hypertoken: {variable} has no effect: {reason.TrimEnd('.').ReplaceLineEndings(" ")}.");
+
+    private static bool IsMeantAsOption(string name, string value) =>
+        name.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase) && !string.IsNullOrWhiteSpace(value)
+        && !Defaults.Contains(name) && !OfOtherReaders().IsMatch(name) && !OfKubernetes().IsMatch($"{name}={value}");
+
+    /// <summary>The variables of <see cref="EnvironmentSettings"/>, of the stack for Docker Swarm, and of the tests.</summary>
+    [GeneratedRegex($"^{Prefix}(_|IMAGE$|REQUIRE_)", RegexOptions.IgnoreCase)]
+    private static partial Regex OfOtherReaders();
+
+    /// <summary>Kubernetes makes these for every service, also for one whose name begins with <c>hypertoken</c>.</summary>
+    [GeneratedRegex(@"^\w+_(SERVICE_(HOST|PORT)|PORT_[0-9]+_(TCP|UDP|SCTP)|PORT=(tcp|udp|sctp)://)")]
+    private static partial Regex OfKubernetes();
+}

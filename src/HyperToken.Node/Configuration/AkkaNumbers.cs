@@ -1,0 +1,60 @@
+using Akka.Configuration;
+using Akka.Configuration.Hocon;
+using HyperToken.Configuration;
+using HyperToken.UserInput;
+
+namespace HyperToken.Node.Configuration;
+
+/// <summary>
+/// Prepares the numbers, sizes and times of a file that Akka.NET reads by itself. It crashes without naming the setting if one has no value,
+/// or a unit such as <c>min</c>.
+/// </summary>
+internal static class AkkaNumbers
+{
+    private static readonly Lazy<Config> Defaults = new(() => ConfigurationFactory.Default()
+        .WithFallback(ConfigurationFactory.FromResource<Akka.Remote.RemoteSettings>("Akka.Remote.Configuration.Remote.conf"))
+        .WithFallback(ConfigurationFactory.FromResource<Akka.Cluster.ClusterSettings>("Akka.Cluster.Configuration.Cluster.conf"))
+        .WithFallback(HyperTokenSettings.DefaultConfig));
+
+    /// <summary>Converts units to those of Akka.NET, and removes numbers without a value with a warning.</summary>
+    public static void Prepare(Config file, Action<string> warn)
+    {
+        var root = file.Root?.GetObject()?.Items;
+        Prepare(root?.GetValueOrDefault("akka"), "akka", warn);
+        Prepare(root?.GetValueOrDefault("hypertoken")?.GetObject()?.Items.GetValueOrDefault("dispatcher"), HyperTokenSettings.Dispatcher, warn);
+    }
+
+    private static void Prepare(HoconValue? section, string path, Action<string> warn)
+    {
+        if (section?.GetObject() is not { } given || Defaults.Value.GetValue(path)?.GetObject() is not { } known)
+            return;
+
+        foreach (var (name, value) in given.Items.Where(item => known.Items.ContainsKey(item.Key)).ToArray())
+        {
+            if (known.Items[name].GetString() is not ([>= '0' and <= '9', ..] and var byDefault))
+            {
+                Prepare(value, $"{path}.{name}", warn);
+            }
+            else if (value.GetString() is not { } text)
+            {
+                given.Items.Remove(name);
+                warn($"{path}.{name} has no value, so its default applies");
+            }
+            else if (Convert(text, byDefault) is { } converted)
+            {
+                value.NewValue(new HoconLiteral { Value = converted });
+            }
+        }
+    }
+
+    /// <summary>The default tells a time from a size. Akka.NET knows the unit m, which can be either.</summary>
+    private static string? Convert(string text, string byDefault)
+    {
+        if (text.EndsWith('m'))
+            return null;
+        if (Units.ReadTime(byDefault) is not null && Units.ReadTime(text) is { } time)
+            return FormattableString.Invariant($"{time.TotalMilliseconds:0.####}ms");
+
+        return Units.ReadBytes(byDefault) is not null && Units.ReadBytes(text) is { } bytes ? $"{bytes}b" : null;
+    }
+}

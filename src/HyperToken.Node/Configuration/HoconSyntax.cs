@@ -1,0 +1,108 @@
+using System.Text.RegularExpressions;
+
+namespace HyperToken.Node.Configuration;
+
+/// <summary>
+/// Finds the usual mistakes in HOCON, with their lines. Akka.NET's parser names no line, misreads some mistakes silently, and fills the
+/// memory when it meets one in a list.
+/// </summary>
+internal sealed partial class HoconSyntax
+{
+    private const string Reserved = @"$`^?!@*&\";
+    private const string NoValue = "has no value; settings look like NAME = VALUE, sections like NAME { … }, and comments begin with #";
+    private const string NeedsQuotes = "has a value with ':' or '='; put it in double quotes, as in \"https://a.example\"";
+
+    private const string LineThatIsNoValue = @"^(?<![=:]\s*)[ \t]*";
+    private static readonly (string Pattern, string Problem)[] MistakesOutsideLists =
+    [
+        (LineThatIsNoValue + @"\[", "begins a section with [, as INI files do; write NAME { … }"),
+        (LineThatIsNoValue + @"(?!include\b)[^\s=:{}\[,][^\n=:{}\[]*$(?!\s*[=:{])", NoValue),
+        (@"[=:][ \t]*\n\s*[\w.-]+[ \t]*[=:{]", NoValue),
+        (@"[=:][^\n=:{}\[,]*[=:]", NeedsQuotes),
+        (@"[=:][ \t]*['‘“„]", "has quotes that become a part of the value; write \"…\""),
+    ];
+
+    private readonly List<(int At, string Problem)> _mistakes = [];
+
+    /// <param name="hocon">The text, with line feeds as line ends.</param>
+    public HoconSyntax(string hocon)
+    {
+        var outline = CheckAndHideLists(CommentOrText().Replace(hocon, CheckAndHide));
+        foreach (var (pattern, problem) in MistakesOutsideLists)
+        {
+            if (Regex.Match(outline, pattern, RegexOptions.Multiline) is { Success: true } found)
+                _mistakes.Add((found.Index, problem));
+        }
+
+        FirstMistake = _mistakes.OrderBy(mistake => mistake.At).Select(mistake => $"line {LineAt(hocon, mistake.At)} {mistake.Problem}").FirstOrDefault();
+    }
+
+    /// <summary>Names the first wrong line and the remedy; null if there is none.</summary>
+    public string? FirstMistake { get; }
+
+    /// <summary>Whether a list is wrong in a way that keeps Akka.NET's parser from ending.</summary>
+    public bool HasBrokenList { get; private set; }
+
+    /// <summary>Returns the text with spaces in place of its comments.</summary>
+    public static string WithoutComments(string hocon) =>
+        CommentOrText().Replace(hocon, part => part.Groups["comment"].Success ? " " : part.Value);
+
+    /// <summary>Returns the number of the line that holds a position, from 1.</summary>
+    public static int LineAt(string text, int position) => 1 + text.AsSpan(0, position).Count('\n');
+
+    /// <summary>Overwrites a comment, a quoted text or a substitution, so that its characters do not count as syntax and all positions stay.</summary>
+    private string CheckAndHide(Match part)
+    {
+        var quoted = part.Groups["quoted"].Value;
+        if (quoted.Contains('\n', StringComparison.Ordinal))
+            _mistakes.Add((part.Index, "opens a double quote and does not close it"));
+        else if (Escape().Replace(quoted, "").Contains('\\', StringComparison.Ordinal))
+            _mistakes.Add((part.Index, @"has a backslash; write it twice, as in ""C:\\data"""));
+
+        return new string(part.Groups["comment"].Success ? ' ' : '_', part.Length);
+    }
+
+    /// <summary>Finds reserved characters and lists that are not closed, and overwrites the entries of lists, which look like names without a value.</summary>
+    private string CheckAndHideLists(string text)
+    {
+        var outline = text.ToCharArray();
+        var opened = new Stack<int>();
+        for (var at = 0; at < text.Length; at++)
+        {
+            var isInList = opened.TryPeek(out var start) && text[start] == '[';
+            switch (text[at])
+            {
+                case '{' or '[':
+                    opened.Push(at);
+                    break;
+                case ']' when isInList:
+                    outline.AsSpan((opened.Pop() + 1)..at).Fill('_');
+                    break;
+                case '}' when isInList:
+                    HasBrokenList = true;
+                    break;
+                case '}':
+                    opened.TryPop(out _);
+                    break;
+                case ':' or '=' when isInList:
+                    _mistakes.Add((at, NeedsQuotes));
+                    HasBrokenList = true;
+                    break;
+                case var character when Reserved.Contains(character, StringComparison.Ordinal):
+                    _mistakes.Add((at, $"has a '{character}'; put the value in double quotes"));
+                    HasBrokenList |= isInList;
+                    break;
+            }
+        }
+
+        _mistakes.AddRange(opened.Where(at => text[at] == '[').Select(at => (at, "opens a list that no ] closes")));
+        return new string(outline);
+    }
+
+    /// <summary>The slashes of an address without quotes are not meant as a comment.</summary>
+    [GeneratedRegex("""(?<comment>(#|(?<!:)//).*)|"{3}[\s\S]*?"{3}|(?<quoted>"(\\[\s\S]|[^"\\])*"?)|\$\{[^}]*\}""")]
+    private static partial Regex CommentOrText();
+
+    [GeneratedRegex("""\\(["\\/bfnrt]|u[0-9A-Fa-f]{4})""")]
+    private static partial Regex Escape();
+}

@@ -1,0 +1,70 @@
+using System.Text.RegularExpressions;
+using HyperToken.Overlay.Strategy;
+using HyperToken.Simulation.Options;
+using HyperToken.Simulation.Options.Settings;
+using HyperToken.Simulation.Scenarios;
+
+namespace HyperToken.Node.Simulate;
+
+/// <summary>Finds options of a simulation that are allowed, but probably do not do what their user expects.</summary>
+internal static partial class OptionWarnings
+{
+    private static readonly SimulationOptions Defaults = new();
+
+    /// <summary>Names the options that are set, and change none of the runs.</summary>
+    public static IEnumerable<string> OfIdleOptions(IReadOnlyList<PlannedRun> runs) => SimulationSettings.All
+        .Where(setting => runs.All(run => WhyIdle(setting, run.Options) is not null) && runs.Any(run => setting.Get(run.Options) != setting.Get(Defaults)))
+        .Select(setting => $"{setting.OptionName} changes nothing here: {WhyIdle(setting, runs[0].Options)}.");
+
+    /// <summary>Explains the lists that look like one number, such as <c>1,500</c> or <c>2,5</c>.</summary>
+    public static IEnumerable<string> OfCommas(IEnumerable<KeyValuePair<SimulationSetting, string>> given)
+    {
+        // Random seeds are often listed, and which one is used does not matter.
+        foreach (var (setting, text) in given.Where(one => one.Key is { Kind: SettingKind.Number, Name: not "seed" }))
+        {
+            if (string.Join(" or ", ReadingsOf(text).Where(number => Allows(setting, number))) is { Length: > 0 } meant)
+                yield return $"{setting.OptionName} {text} is a list of {text.Split(',').Length} values, each for a run of its own; for one number, write {meant}.";
+        }
+    }
+
+    private static string? WhyIdle(SimulationSetting setting, SimulationOptions run) => setting.Name switch
+    {
+        "fanOut" when run.EffectivePlan != BroadcastPlan.Epidemic => "only --plan epidemic uses it",
+        "ttl" when run.EffectivePlan is BroadcastPlan.Tree or BroadcastPlan.Supernode => "broadcasts along a tree always have 64 hops; try --plan epidemic",
+        "crashWindow" or "crashBefore" when run is { Crash: 0, CrashSupernodes: 0 } => "nobody crashes without --crash",
+        "claimTime" or "hostileKeepers" when run.Claims == 0 => "nothing is claimed without --claims",
+        "size" when run.Broadcasts == 0 => "nothing is broadcast",
+        "rate" when run.Broadcasts < 2 => "there is no second broadcast",
+        "large" when run.Large is null || run.Large.Every > run.Broadcasts => "the broadcasts end before the first large one",
+        "maxWhole" when Math.Max(run.Size, run.Large?.Size ?? 0) <= Math.Min(run.MaxWholeBytes, Defaults.MaxWholeBytes) => "no broadcast is that long",
+        _ => null,
+    };
+
+    private static IEnumerable<string> ReadingsOf(string text)
+    {
+        if (Thousands().IsMatch(text))
+            yield return text.Replace(",", "", StringComparison.Ordinal);
+        if (Fraction().IsMatch(text))
+            yield return text.Replace(',', '.');
+    }
+
+    private static bool Allows(SimulationSetting setting, string text)
+    {
+        try
+        {
+            setting.Set(Defaults, text);
+            return true;
+        }
+        catch (SimulationOptionsException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Leaves out lists such as <c>100,200</c>, which are more likely meant as lists.</summary>
+    [GeneratedRegex("^[1-9]([0-9]?|[0-9]{2}(?=.*,0))(,[0-9]{3})+$")]
+    private static partial Regex Thousands();
+
+    [GeneratedRegex("^[0-9]+,[0-9]+$")]
+    private static partial Regex Fraction();
+}

@@ -1,0 +1,54 @@
+namespace HyperToken.Node.Tests;
+
+[Collection("networks")]
+public sealed class EnvironmentOptionsTests
+{
+    [Fact]
+    public async Task Variables_should_give_the_options_that_the_command_line_leaves_out()
+    {
+        using var secret = new TemporaryFile("short");
+        var environment = new Dictionary<string, string>
+        {
+            ["HYPERTOKEN_JOIN"] = $"127.0.0.1:{Ports.Free()}",
+            ["HYPERTOKEN_SECRET_FILE"] = secret.Path,
+            ["HYPERTOKEN_LISTEN"] = "127.0.0.1:0",
+            ["HYPERTOKEN_LOG_LEVEL"] = "loud",
+        };
+        using var peer = NodeProcess.StartWith(environment, "peer", "--leaf", "--log-level", "off");
+
+        Assert.Equal(2, await peer.ExitAsync());
+        Assert.StartsWith($"hypertoken: --secret-file {secret.Path} is not a good secret", peer.Error);
+    }
+
+    [Fact]
+    public async Task What_has_no_effect_should_be_named_and_the_command_run_nevertheless()
+    {
+        using var settings = new TemporaryFile("hypertoken.kademlia.k = ${HYPERTOKEN_BUCKET}\nOur settings\nakka.loglevel = ERROR");
+        var environment = new Dictionary<string, string>
+        {
+            ["HYPERTOKEN_JSON"] = "1",
+            ["HYPERTOKEN_STRATEGY"] = "best",
+            ["HYPERTOKEN_SECRET"] = "s3cret",
+            ["HYPERTOKEN_PORT"] = "4100",
+            ["HYPERTOKEN_BUCKET"] = "8",
+            ["HYPERTOKEN_NAME"] = "of the peer in this container",
+            ["HYPERTOKEN_SERVICE_HOST"] = "127.0.0.1",
+            ["HYPERTOKEN_RELAY_SERVICE_PORT_HTTP"] = "3000",
+            ["HYPERTOKEN_RELAY_PORT"] = "tcp://127.0.0.1:3000",
+            ["HYPERTOKEN_PORT_3000_TCP_PROTO"] = "tcp",
+        };
+        using var up = NodeProcess.StartWith(environment, "up", "--peers", "1", "--ttl", "3", "--config", settings.Path);
+        up.Input.Close();
+
+        Assert.Equal(0, await up.ExitAsync());
+        Assert.Collection(
+            up.Error.Trim().Split('\n'),
+            line => Assert.StartsWith("hypertoken: HYPERTOKEN_STRATEGY has no effect: --strategy is 'best'; allowed: ", line),
+            line => Assert.StartsWith("hypertoken: HYPERTOKEN_PORT has no effect: ", line),
+            line => Assert.StartsWith("hypertoken: HYPERTOKEN_SECRET has no effect: ", line),
+            line => Assert.Contains("line 2 has no value", line),
+            line => Assert.StartsWith("hypertoken: --ttl changes nothing here: ", line));
+        Assert.DoesNotContain("s3cret", up.Error);
+        Assert.StartsWith("{\"event\":\"ready\"", up.Output);
+    }
+}
