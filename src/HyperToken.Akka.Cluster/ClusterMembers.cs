@@ -10,24 +10,29 @@ namespace HyperToken.Clustering;
 /// </summary>
 /// <param name="system">This node.</param>
 /// <param name="role">The role that members must have; null for all members.</param>
-public sealed class ClusterMembers(ActorSystem system, string? role = null) : ISeedSource
+public sealed class ClusterMembers(ActorSystem system, string? role = null) : IMemberSource
 {
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan JoinLimit = TimeSpan.FromSeconds(10);
+
+    /// <summary>A node that restarts at once often gets in at its second attempt, which Akka.Cluster makes after 10 seconds.</summary>
+    private static readonly TimeSpan JoinLimit = TimeSpan.FromSeconds(15);
 
     /// <inheritdoc />
     public async Task<IReadOnlyList<string>> FindAsync(CancellationToken stop)
     {
         var cluster = Cluster.Get(system);
+        var (protocol, seeds) = (cluster.SelfAddress.Protocol, cluster.Settings.SeedNodes);
+        if (cluster.State.Members.IsEmpty && !seeds.IsEmpty && seeds.All(seed => seed.Protocol != protocol))
+            throw new SeedException($"{system.Name} has not joined its cluster: akka.cluster.seed-nodes must begin with {protocol}://, as its own address does.");
 
-        // A node that has just started learns who the members are when the cluster has welcomed it.
-        for (var waited = TimeSpan.Zero; waited < JoinLimit && cluster.State.Members.IsEmpty; waited += LookEvery)
+        // A node that has just started learns the members one by one when the cluster has welcomed it, and the leader last.
+        for (var waited = TimeSpan.Zero; waited < JoinLimit && cluster.State.Leader is null; waited += LookEvery)
             await Task.Delay(LookEvery, stop).ConfigureAwait(false);
 
         var state = cluster.State;
         if (state.Members.IsEmpty)
         {
-            var question = cluster.Settings.SeedNodes.IsEmpty ? "" : " Do its seed nodes run (akka.cluster.seed-nodes)?";
+            var question = seeds.IsEmpty ? "" : " Do its seed nodes run (akka.cluster.seed-nodes)?";
             throw new SeedException($"{system.Name} has not joined its cluster, which would name the other peers.{question}");
         }
 

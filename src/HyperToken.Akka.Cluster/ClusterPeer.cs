@@ -26,7 +26,7 @@ public sealed class ClusterPeer : IAsyncDisposable
     /// <summary>Asks all nodes how they are.</summary>
     public NetworkStatus Status { get; }
 
-    /// <summary>Ends when the node has found others, or has tried to once.</summary>
+    /// <summary>Ends when the node has found others, or has tried to once. Until then, what it publishes waits.</summary>
     public Task Tried => _keeper.Tried;
 
     /// <summary>Returns the peer that <c>WithHyperToken</c> or <see cref="StartAsync"/> has started on a node.</summary>
@@ -60,6 +60,9 @@ public sealed class ClusterPeer : IAsyncDisposable
             var topics = await HyperTokenTopics.StartAsync(peer).ConfigureAwait(false);
             var status = await NetworkStatus.StartAsync(peer, ((ExtendedActorSystem)system).Provider.DefaultAddress.HostPort()).ConfigureAwait(false);
             var keeper = await SeedKeeper.StartAsync(peer, new SeedOptions { Sources = [new ClusterMembers(system, options.Role)] }).ConfigureAwait(false);
+
+            // The others would get a message from before the join only by repair, after later ones, and nodes that are new would leave it out.
+            _ = peer.HoldBroadcastsAsync(keeper.Tried);
             return running.Peer = new ClusterPeer(peer, topics, status, keeper);
         }
         catch

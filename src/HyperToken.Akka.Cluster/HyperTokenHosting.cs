@@ -11,7 +11,7 @@ public static class HyperTokenHosting
     /// <summary>
     /// Starts the peer of this node together with the actor system. <see cref="ClusterPeer.Of"/> returns it, and the registry has its actor under
     /// <see cref="HyperTokenPeer"/>. Actors that subscribe as they start belong into a <c>WithActors</c> after this. The health check <c>hypertoken</c>,
-    /// tagged <c>ready</c>, says whether the peer has reached the others.
+    /// tagged <c>ready</c>, says whether the peer has reached the others. At SIGTERM the web server answers its last requests before the peer leaves.
     /// </summary>
     /// <param name="akka">The actor system. It has to be a node of a cluster.</param>
     /// <param name="options">How the node takes part.</param>
@@ -19,6 +19,7 @@ public static class HyperTokenHosting
     {
         ArgumentNullException.ThrowIfNull(akka);
         return akka
+            .WithHostedShutdown()
             .StartActors(async (system, registry) =>
             {
                 var node = await ClusterPeer.StartAsync(system, options).ConfigureAwait(false);

@@ -13,6 +13,9 @@ public sealed class DialException : Exception
     /// <summary>Whether the peer has dialled itself.</summary>
     public bool IsSelf { get; internal init; }
 
+    /// <summary>Whether a member of the cluster answered that runs no peer: it starts, stops, or has no HyperToken.</summary>
+    internal bool IsVacant { get; init; }
+
     /// <summary>Whether another peer answered that runs with this peer's key.</summary>
     public bool IsTwin { get; internal init; }
 }

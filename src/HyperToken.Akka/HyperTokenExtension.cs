@@ -30,7 +30,6 @@ namespace HyperToken;
 /// </code></example>
 public sealed class HyperTokenExtension : IExtension
 {
-    private readonly PeerClock _clock = new();
     private readonly ClaimFiles _claimFiles;
 
     internal HyperTokenExtension(ExtendedActorSystem system)
@@ -51,7 +50,7 @@ public sealed class HyperTokenExtension : IExtension
 
         // Relays first: they publish that their clients are gone, which takes a peer.
         Relays = new ShutdownTask(system, CoordinatedShutdown.PhaseServiceUnbind, "hypertoken-close-relays");
-        Peers = new ShutdownTask(system, CoordinatedShutdown.PhaseServiceStop, "hypertoken-leave");
+        Peers = new ShutdownTask(system, LeavePhase.Name, "hypertoken-leave");
         CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "hypertoken-close-claims", () => _claimFiles.CloseAsync(Settings.AskTimeout));
     }
 
@@ -60,6 +59,9 @@ public sealed class HyperTokenExtension : IExtension
 
     /// <summary>The actor system that the peers run in.</summary>
     internal ActorSystem System { get; }
+
+    /// <summary>The clock of all peers.</summary>
+    internal PeerClock Clock { get; } = new();
 
     /// <summary>Warns of limits that any peer or relay of this system has reached.</summary>
     internal LimitLog Limits { get; }
@@ -109,7 +111,7 @@ public sealed class HyperTokenExtension : IExtension
         settings = settings with { Peer = settings.Peer.For(contact) };
         var memory = new PeerMemory(contact, settings);
         var seed = options.RandomSeed ?? BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8));
-        var blueprint = new PeerBlueprint(contact, keys, Diallers(options, keys, settings, memory), settings, seed, options.Observer, Network, _clock, memory)
+        var blueprint = new PeerBlueprint(contact, keys, Diallers(options, keys, settings, memory), settings, seed, options.Observer, Network, Clock, memory)
         {
             ClaimFile = await ReadClaimsAsync(options, settings, memory).ConfigureAwait(false),
         };

@@ -86,13 +86,14 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// <summary>Joins a network.</summary>
     /// <param name="seeds">The bootstrap peers to join through; none, if this is the first peer of its network.</param>
     /// <returns>How many peers it found. If that is none, no bootstrap peer has answered yet, and the peer keeps trying.</returns>
+    /// <remarks>A peer with a key and no address is a leaf: it cannot begin a network, and with bootstrap peers it waits until a peer accepts it.</remarks>
     public Task<JoinCompleted> JoinAsync(params IReadOnlyList<Contact> seeds)
     {
         ArgumentNullException.ThrowIfNull(seeds);
         foreach (var seed in seeds)
             ArgumentNullException.ThrowIfNull(seed, nameof(seeds));
 
-        return AskAsync<JoinCompleted>(new PeerRequests.Join(seeds));
+        return seeds.Count > 0 || Contact.IsDialable ? AskAsync<JoinCompleted>(new PeerRequests.Join(seeds)) : JoinNobodyAsync();
     }
 
     /// <summary>Connects to a peer whose address is known and whose id is not. The result can serve as a bootstrap peer for <see cref="JoinAsync"/>.</summary>
@@ -266,24 +267,37 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// Leaves the network and stops. The peer waits until others have acknowledged its last messages, for <c>hypertoken.publish.leave-wait</c> at
     /// most, and says goodbye to its neighbours.
     /// </summary>
-    public Task LeaveAsync()
-    {
-        // The actor answers one caller. The actor system may shut down while the application lets its peer leave: then both wait for the same.
-        lock (_lock)
-            return _leaving = _leaving.IsCompleted ? LeaveOnceAsync() : _leaving;
-    }
+    public Task LeaveAsync() => LeaveAsync(Settings.Publish.LeaveWait);
 
     /// <summary>Stops the peer at once, as a crash would, without a word to its neighbours.</summary>
     public Task KillAsync() => Actor.GracefulStop(_timeout);
 
-    /// <summary>Stops the peer as <see cref="KillAsync"/> does, if it still runs. Prefer <see cref="LeaveAsync"/>, which spares the neighbours a search.</summary>
+    /// <summary>Stops the peer as <see cref="KillAsync"/> does, if it still runs. Prefer <see cref="LeaveAsync()"/>, which spares the neighbours a search.</summary>
     public async ValueTask DisposeAsync() => await KillAsync().ConfigureAwait(false);
 
     /// <summary>
     /// Leaves because the actor system shuts down. A peer that is linked to peers of the same system only has nobody to say goodbye to: all of
     /// them are about to stop, and thousands of goodbyes would only hold up the shutdown.
     /// </summary>
-    internal Task LeaveAtShutdownAsync() => IsLinkedToOtherSystems ? LeaveAsync() : Task.CompletedTask;
+    internal Task LeaveAtShutdownAsync() => IsLinkedToOtherSystems ? LeavePhase.LeaveAsync(this) : Task.CompletedTask;
+
+    /// <summary>Leaves, and waits at most this long for the acknowledgements of its last messages.</summary>
+    internal Task LeaveAsync(TimeSpan wait)
+    {
+        // The actor answers one caller. The actor system may shut down while the application lets its peer leave: then both wait for the same.
+        lock (_lock)
+            return _leaving = _leaving.IsCompleted ? LeaveOnceAsync(wait) : _leaving;
+    }
+
+    /// <summary>Has broadcasts wait in their order until a task ends, however it ends.</summary>
+    internal async Task HoldBroadcastsAsync(Task until)
+    {
+        Actor.Tell(new PeerRequests.HoldBroadcasts(IsHeld: true), ActorRefs.NoSender);
+
+        // Their callers must get an answer before ask-timeout is over.
+        await until.WaitAsync(_timeout / 2).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Actor.Tell(new PeerRequests.HoldBroadcasts(IsHeld: false), ActorRefs.NoSender);
+    }
 
     /// <summary>Starts an actor that works with this peer, such as a relay. It is told everything, also what relays tell each other.</summary>
     /// <param name="companion">The actor.</param>
@@ -347,9 +361,19 @@ public sealed class HyperTokenPeer : IAsyncDisposable
         return await ClaimAsync(Claim.Sign(signer, key, value.Span, until)).ConfigureAwait(false);
     }
 
-    private async Task LeaveOnceAsync()
+    /// <summary>A peer that nobody can dial cannot begin a network, so it would wait for ever.</summary>
+    private async Task<JoinCompleted> JoinNobodyAsync()
     {
-        await AskAsync<PeerRequests.Done>(PeerRequests.Leave.Instance, Settings.Publish.LeaveWait + Settings.Link.CloseTimeout).ConfigureAwait(false);
+        var links = (await InspectAsync().ConfigureAwait(false)).Links.Count;
+        if (links == 0)
+            Extension.Limits.WarnOf(nameof(JoinAsync), $"Peer {Id.ShortId} has a key but no address, so nobody can join through it. Set PeerOptions.Address, or let it join another peer.");
+
+        return new JoinCompleted(links, 0, 0);
+    }
+
+    private async Task LeaveOnceAsync(TimeSpan wait)
+    {
+        await AskAsync<PeerRequests.Done>(new PeerRequests.Leave(wait), wait + Settings.Link.CloseTimeout).ConfigureAwait(false);
         await KillAsync().ConfigureAwait(false);
     }
 

@@ -38,7 +38,8 @@ internal sealed class ShutdownTask
         stopped.UnsafeRegister(it => _ends.TryRemove(it!, out _), owner);
     }
 
-    private async Task<Done> EndAllAsync()
+    /// <summary>Ends all that run, also ahead of their phase.</summary>
+    public async Task<Done> EndAllAsync()
     {
         await Task.WhenAll(_ends.Values.Select(EndAsync)).ConfigureAwait(false);
         return Done.Instance;

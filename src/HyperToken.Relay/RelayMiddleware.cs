@@ -14,6 +14,7 @@ public static class RelayMiddleware
     /// Accepts HyperToken's clients, such as browsers, at a path, and links from other peers at <see cref="OverlayListener.Path"/>. They connect to the peer
     /// that runs in the application's actor system, for example because of <c>WithHyperToken</c>. The application need not call <c>UseWebSockets</c>.
     /// Web pages find the client module below the path, at <c>/relay/hypertoken.js</c>, and there is a page to try it at <c>/relay/demo</c>.
+    /// At SIGTERM the web server answers its last requests before the peer leaves.
     /// </summary>
     /// <param name="application">The application. Its services have the <see cref="ActorSystem"/>, as with Akka.Hosting.</param>
     /// <param name="path">Where clients connect.</param>
@@ -21,6 +22,7 @@ public static class RelayMiddleware
     public static IApplicationBuilder UseHyperTokenRelay(this IApplicationBuilder application, string path = "/relay", ClientSettings? settings = null)
     {
         ArgumentNullException.ThrowIfNull(application);
+        RequestDrain.Arrange(application.ApplicationServices, system: null);
         var edge = new Edge(application.ApplicationServices, path, settings);
         var files = new PathString(path.TrimEnd('/'));
         return application.UseWebSockets().Use((context, next) =>

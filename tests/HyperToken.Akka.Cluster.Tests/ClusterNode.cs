@@ -22,12 +22,11 @@ internal sealed class ClusterNode : IAsyncDisposable
         hypertoken.link.keep-alive = 1 s
         """;
 
-    private readonly ActorSystem _system;
     private readonly IActorRef _listener;
 
     private ClusterNode(ActorSystem system, ClusterPeer peer)
     {
-        (_system, Peer) = (system, peer);
+        (System, Peer) = (system, peer);
         _listener = system.ActorOf(Props.Create<Listener>(Heard));
     }
 
@@ -36,15 +35,20 @@ internal sealed class ClusterNode : IAsyncDisposable
     /// <summary>What the node's subscriber has received, in order.</summary>
     public ConcurrentQueue<object> Heard { get; } = new();
 
-    public Address Address => Cluster.Get(_system).SelfAddress;
+    public ActorSystem System { get; }
+
+    public required RecordedLog Log { get; init; }
+
+    public Address Address => Cluster.Get(System).SelfAddress;
 
     /// <summary>Starts a node with a subscriber, alone or in the cluster of another.</summary>
     public static async Task<ClusterNode> StartAsync(ClusterNode? seed = null, string? address = null, string config = "")
     {
-        var system = ActorSystem.Create("shop", ConfigurationFactory.ParseString($"{Config}\n{config}"));
+        var system = ActorSystem.Create("shop", ConfigurationFactory.ParseString($"{Config}\n{RecordedLog.Config}\n{config}"));
+        var log = RecordedLog.Start(system);
         var cluster = Cluster.Get(system);
         await cluster.JoinAsync(seed?.Address ?? cluster.SelfAddress).WaitAsync(Patience.Limit);
-        var node = new ClusterNode(system, await ClusterPeer.StartAsync(system, new ClusterPeerOptions { Address = address }));
+        var node = new ClusterNode(system, await ClusterPeer.StartAsync(system, new ClusterPeerOptions { Address = address })) { Log = log };
         await node.Peer.Topics.SubscribeAsync("topic", node._listener);
         return node;
     }
@@ -70,13 +74,13 @@ internal sealed class ClusterNode : IAsyncDisposable
 
     public Task PublishAsync(object message) => Peer.Topics.PublishAsync("topic", message);
 
-    public Task StartAnotherAsync() => ClusterPeer.StartAsync(_system);
+    public Task StartAnotherAsync() => ClusterPeer.StartAsync(System);
 
-    public async ValueTask DisposeAsync() => await _system.Terminate();
+    public async ValueTask DisposeAsync() => await System.Terminate();
 
     private Task ThrottleAsync(ClusterNode other, ThrottleMode mode)
     {
-        var remoting = (IRemoteActorRefProvider)((ExtendedActorSystem)_system).Provider;
+        var remoting = (IRemoteActorRefProvider)((ExtendedActorSystem)System).Provider;
         return remoting.Transport.ManagementCommand(new SetThrottle(other.Address, ThrottleTransportAdapter.Direction.Both, mode)).WaitAsync(Patience.Limit);
     }
 

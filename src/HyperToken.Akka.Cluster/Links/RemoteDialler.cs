@@ -53,6 +53,6 @@ internal sealed class RemoteDialler(ExtendedActorSystem system, ChannelHandshake
     {
         var listener = system.ActorSelection($"{node}/user/{RemoteListener.Name}");
         var found = await listener.Ask<ActorIdentity>(new Identify(null), Timeout.InfiniteTimeSpan, stop).ConfigureAwait(false);
-        return found.Subject ?? throw new DialException($"No HyperToken peer runs on {node} yet.");
+        return found.Subject ?? throw new DialException($"No HyperToken peer runs on {node} yet.") { IsVacant = true };
     }
 }

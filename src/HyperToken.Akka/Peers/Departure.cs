@@ -11,20 +11,18 @@ namespace HyperToken.Peers;
 internal sealed class Departure
 {
     private readonly Publisher _publisher;
-    private readonly TimeSpan _wait;
     private IActorRef? _caller;
 
     /// <param name="publisher">Knows what is not acknowledged.</param>
-    /// <param name="wait">The longest wait.</param>
-    public Departure(Publisher publisher, TimeSpan wait) => (_publisher, _wait) = (publisher, wait);
+    public Departure(Publisher publisher) => _publisher = publisher;
 
     /// <summary>When the peer leaves in any case.</summary>
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
     /// <summary>The peer is to leave.</summary>
     /// <param name="caller">Who waits for that.</param>
-    /// <param name="now">The time.</param>
-    public void Request(IActorRef caller, Instant now) => (_caller, NextDeadline) = (caller, now + _wait);
+    /// <param name="latest">When it leaves in any case.</param>
+    public void Request(IActorRef caller, Instant latest) => (_caller, NextDeadline) = (caller, latest);
 
     /// <summary>Nobody waits for a peer that has crashed meanwhile.</summary>
     public void Fail(Status.Failure failure) => _caller?.Tell(failure);

@@ -64,7 +64,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         _peer.RestoreClaims(memory.Claims, blueprint.Clock.Now);
         memory.Claims = [];
         _publisher = new Publisher(_peer, _fanOut, memory.Companions, blueprint.Settings.Publish);
-        _departure = new Departure(_publisher, blueprint.Settings.Publish.LeaveWait);
+        _departure = new Departure(_publisher);
         _application = new PeerApplication(_peer, _publisher, blueprint.Memory);
     }
 
@@ -204,8 +204,11 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             case PeerRequests.Broadcast or PeerRequests.Send when _links.HasLeft:
                 Sender.Tell(HasLeft());
                 break;
-            case PeerRequests.Leave:
-                _departure.Request(Sender, _now);
+            case PeerRequests.Leave leave:
+                _departure.Request(Sender, _now + leave.Wait);
+                break;
+            case PeerRequests.HoldBroadcasts hold:
+                _publisher.IsHeld = hold.IsHeld;
                 break;
             case LinkHasRoom:
                 // What waited for room goes on below, as it does after every message that may have made some.

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Strategy;
@@ -80,10 +81,11 @@ internal static class PeerRequests
     internal sealed record Unsubscribe(IActorRef Subscriber) : INoSerializationVerificationNeeded;
 
     /// <summary>Says goodbye to every link, once the own last messages are acknowledged; answered with <see cref="Done"/> when that has been sent. Stopping is for the caller.</summary>
-    internal sealed record Leave : INoSerializationVerificationNeeded
-    {
-        public static readonly Leave Instance = new();
-    }
+    /// <param name="Wait">The longest wait for the acknowledgements.</param>
+    internal sealed record Leave(TimeSpan Wait) : INoSerializationVerificationNeeded;
+
+    /// <summary>Has broadcasts wait, or lets them go on. Not answered.</summary>
+    internal sealed record HoldBroadcasts(bool IsHeld) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
     /// <summary>A request is in force.</summary>
     internal sealed record Done : INoSerializationVerificationNeeded

@@ -33,6 +33,9 @@ internal sealed class Publisher
         _relayGate = new PublishGate<(PeerRequests.Broadcast, IActorRef)>(settings.ForPatient());
     }
 
+    /// <summary>Whether all requests wait, however long that takes, because the peer is about to join its network.</summary>
+    public bool IsHeld { get; set; }
+
     /// <summary>Requests that wait.</summary>
     public int Waiting => _gate.Waiting + _relayGate.Waiting;
 
@@ -40,9 +43,9 @@ internal sealed class Publisher
     public bool IsSettled => Waiting == 0 && _peer.OwnUnacknowledged == 0;
 
     /// <summary>When a request has waited too long.</summary>
-    public Instant NextDeadline => _gate.NextDeadline;
+    public Instant NextDeadline => IsHeld ? Instant.Never : _gate.NextDeadline;
 
-    private FanOutLoad Load => _fanOut.Measure() with { Unacknowledged = _peer.OwnUnacknowledged, IsWindowFull = _peer.IsWindowFull };
+    private FanOutLoad Load => _fanOut.Measure() with { Unacknowledged = _peer.OwnUnacknowledged, IsWindowFull = IsHeld || _peer.IsWindowFull };
 
     /// <summary>Publishes, makes wait, or refuses.</summary>
     /// <exception cref="ArgumentException">Type or payload is too long; nothing was published.</exception>
@@ -66,7 +69,7 @@ internal sealed class Publisher
         while (Waiting > 0 && (_gate.TryRelease(Load, out var next) || _relayGate.TryRelease(Load, out next)))
             PublishOrFail(next.Request, next.Caller, now, output);
 
-        while (_gate.TryExpire(now, out var late))
+        while (!IsHeld && _gate.TryExpire(now, out var late))
             Refuse(late.Caller);
     }
 

@@ -12,6 +12,12 @@ internal sealed class SeedAddresses(IReadOnlyList<ISeedSource> sources)
     /// <summary>Whether every source has answered at least once.</summary>
     public bool HaveAnswered => !_named.Contains(null);
 
+    /// <summary>Whether the peer looks only among the members of a cluster.</summary>
+    public bool AreMembers => sources is [IMemberSource];
+
+    /// <summary>Whether an address is that of a member of the cluster.</summary>
+    public bool IsMember(string address) => sources.Zip(_named).Any(source => source is (IMemberSource, { } named) && named.Contains(address));
+
     /// <summary>Returns every address once, in random order. For a source that does not answer, its last answer counts.</summary>
     /// <param name="isUrgent">Whether the peer knows nobody.</param>
     /// <param name="now">The time.</param>
@@ -20,18 +26,19 @@ internal sealed class SeedAddresses(IReadOnlyList<ISeedSource> sources)
     /// <param name="stop">Ends the search early.</param>
     public async Task<IReadOnlyList<string>> FindAsync(bool isUrgent, Instant now, Action<string> failed, Action<string> warn, CancellationToken stop)
     {
-        if (isUrgent || now >= _due)
-        {
+        var areAllDue = isUrgent || now >= _due;
+        if (areAllDue)
             _due = now + AskEvery;
-            for (var i = 0; i < sources.Count; i++)
-            {
-                if (await AskAsync(sources[i], failed, stop).ConfigureAwait(false) is not { } named)
-                    continue;
 
-                _named[i] = named;
-                if (sources[i] is FileSeeds { Warning: { } warning })
-                    warn(warning);
-            }
+        for (var i = 0; i < sources.Count; i++)
+        {
+            var isDue = areAllDue || (sources[i] is IMemberSource && _named[i] is not null);
+            if (!isDue || await AskAsync(sources[i], failed, stop).ConfigureAwait(false) is not { } named)
+                continue;
+
+            _named[i] = named;
+            if (sources[i] is FileSeeds { Warning: { } warning })
+                warn(warning);
         }
 
         string[] all = [.. _named.SelectMany(addresses => addresses ?? []).Distinct()];

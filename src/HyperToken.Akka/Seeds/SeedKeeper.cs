@@ -47,6 +47,7 @@ public sealed class SeedKeeper : IAsyncDisposable
     private readonly DialBackoff _backoff = new(MaxAddresses, NewRandom()) { Limit = DialAtLeastEvery };
     private readonly DialBackoff _checks = new(MaxAddresses, NewRandom()) { Limit = CheckAtLeastEvery };
     private readonly Dictionary<string, Contact> _seeds = [];
+    private readonly FailedMembers _failedMembers = new();
     private readonly HashSet<string> _own = [];
     private readonly HashSet<string> _warned = [];
     private readonly HashSet<string> _notUsed = [];
@@ -140,7 +141,7 @@ public sealed class SeedKeeper : IAsyncDisposable
         if (isAlone)
         {
             if (_hasJoined)
-                _log.Warning("Peer {Peer} has lost every other peer and looks for its network again", _peer.Id.ShortId);
+                _log.Log(_addresses.AreMembers ? LogLevel.InfoLevel : LogLevel.WarningLevel, cause: null, "Peer {Peer} has lost every other peer and looks for its network again", _peer.Id.ShortId);
 
             _hasJoined = false;
             _seeds.Clear();
@@ -151,6 +152,7 @@ public sealed class SeedKeeper : IAsyncDisposable
         }
 
         var named = await _addresses.FindAsync(isAlone, _clock.Now, message => Report(message, LookEvery), WarnOnce, _stopping).ConfigureAwait(false);
+        _failedMembers.KeepOnly(named);
         await JoinThroughAsync(named).ConfigureAwait(false);
         if (isAlone && !_hasJoined && _saved is not null)
             await JoinThroughAsync(_saved.Addresses).ConfigureAwait(false);
@@ -162,7 +164,7 @@ public sealed class SeedKeeper : IAsyncDisposable
         // Once ready, it stays so: if all others are gone, load balancers must not give up the last relay that runs.
         if (_peer.Obstacle is not null)
         {
-            var isFirst = _addresses.HaveAnswered && named.All(_own.Contains);
+            var isFirst = _addresses.HaveAnswered && named.All(HasNoOtherPeer);
             _peer.Obstacle = _hasJoined || !isAlone || isFirst ? null : $"It has reached none of the peers through which it should join. {_lastFailure}".TrimEnd();
         }
 
@@ -224,6 +226,7 @@ public sealed class SeedKeeper : IAsyncDisposable
             }
 
             _backoff.Succeeded(address);
+            _failedMembers.Forget(address);
             _seeds[address] = seed;
             atOnce = MaxSeeds;
             if (!_hasJoined && await JoinAsync(address).ConfigureAwait(false))
@@ -307,8 +310,13 @@ public sealed class SeedKeeper : IAsyncDisposable
 
         var retryAt = _backoff.Failed(address, _clock.Now);
         _lookAt = Instant.Min(_lookAt, retryAt);
-        Report(failure.Message, retryAt - _clock.Now);
+        if (_addresses.IsMember(address) && _failedMembers.Excuse(address, failure))
+            _log.Debug("Peer {Peer} cannot use a member of its cluster now: {Cause}", _peer.Id.ShortId, failure.Message);
+        else
+            Report(failure.Message, retryAt - _clock.Now);
     }
+
+    private bool HasNoOtherPeer(string address) => _own.Contains(address) || _failedMembers.IsVacant(address);
 
     /// <summary>Makes the peer the first of its network until it finds another. A peer that nobody can dial has to wait instead.</summary>
     private void BeginAlone()

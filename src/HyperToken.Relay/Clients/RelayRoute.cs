@@ -18,6 +18,8 @@ public static class RelayRoute
     public static IEndpointConventionBuilder MapHyperTokenRelay(this IEndpointRouteBuilder routes, string pattern, ClientRelay relay)
     {
         ArgumentNullException.ThrowIfNull(relay);
+        ArgumentNullException.ThrowIfNull(routes);
+        RequestDrain.Arrange(routes.ServiceProvider, relay.Memory.Peer.Extension.System);
         MapFiles(routes, pattern);
         return routes.Map(pattern, context => relay.Endpoint.AnswerAsync(context, isInline: false));
     }

@@ -18,6 +18,8 @@ public static class OverlayRoute
         this IEndpointRouteBuilder routes, HyperTokenPeer peer, OverlayListenerSettings? settings = null)
     {
         ArgumentNullException.ThrowIfNull(peer);
+        ArgumentNullException.ThrowIfNull(routes);
+        RequestDrain.Arrange(routes.ServiceProvider, peer.Extension.System);
         var endpoint = new OverlayEndpoint(peer, settings);
         return routes.Map(OverlayListener.Path, endpoint.AnswerAsync);
     }

@@ -1,0 +1,34 @@
+namespace HyperToken.Seeds;
+
+/// <summary>Remembers the members of a cluster whose last dial has failed, to tell those that just start or stop from those in trouble.</summary>
+internal sealed class FailedMembers
+{
+    private readonly HashSet<string> _vacant = [];
+    private readonly HashSet<string> _failed = [];
+
+    /// <summary>Whether a member has answered that it runs no peer.</summary>
+    public bool IsVacant(string address) => _vacant.Contains(address);
+
+    /// <summary>Notes a failure. Returns true if nobody has to hear of it: the member runs no peer, or fails for the first time and may be leaving.</summary>
+    public bool Excuse(string address, Exception failure)
+    {
+        var isRepeated = _failed.Contains(address);
+        Forget(address);
+        (failure is DialException { IsVacant: true } ? _vacant : _failed).Add(address);
+        return IsVacant(address) || !isRepeated;
+    }
+
+    /// <summary>Forgets a member, as when its peer has answered.</summary>
+    public void Forget(string address)
+    {
+        _vacant.Remove(address);
+        _failed.Remove(address);
+    }
+
+    /// <summary>Forgets the members that have left.</summary>
+    public void KeepOnly(IReadOnlyList<string> addresses)
+    {
+        _vacant.IntersectWith(addresses);
+        _failed.IntersectWith(addresses);
+    }
+}

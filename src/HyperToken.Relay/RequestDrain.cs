@@ -1,0 +1,51 @@
+using Akka;
+using Akka.Actor;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+
+namespace HyperToken.Relay;
+
+/// <summary>
+/// Has a web application answer its last requests before its peers leave. Akka.NET handles SIGTERM before the host hears of it, and middleware comes too
+/// late to switch that off. So the shutdown of the actor system stops the web server, and waits for it.
+/// </summary>
+internal static class RequestDrain
+{
+    /// <summary>Arranges that once the application has started.</summary>
+    /// <param name="services">The application's services.</param>
+    /// <param name="system">The actor system; null for the one among the services.</param>
+    public static void Arrange(IServiceProvider services, ActorSystem? system)
+    {
+        if (services.GetService<IHostApplicationLifetime>() is not { } host)
+            return;
+
+        host.ApplicationStarted.Register(() =>
+        {
+            system ??= services.GetService<ActorSystem>();
+            if (system is null || !system.Settings.Config.GetBoolean("akka.coordinated-shutdown.run-by-clr-shutdown-hook"))
+                return;
+
+            var shutdown = CoordinatedShutdown.Get(system);
+            shutdown.AddTask(CoordinatedShutdown.PhaseServiceRequestsDone, "hypertoken-drain-requests", async () =>
+            {
+                // An application that stops only its actor system keeps its web server.
+                if (shutdown.ShutdownReason is CoordinatedShutdown.ClrExitReason && !host.ApplicationStopped.IsCancellationRequested)
+                    await Task.Run(() => DrainAsync(services, host)).ConfigureAwait(false);
+
+                return Done.Instance;
+            });
+        });
+    }
+
+    private static async Task DrainAsync(IServiceProvider services, IHostApplicationLifetime host)
+    {
+        var server = services.GetRequiredService<IServer>();
+        using var late = new CancellationTokenSource(services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout);
+        host.StopApplication();
+
+        // The host stops the server, too. Both calls end with the last request.
+        await server.StopAsync(late.Token).ConfigureAwait(false);
+    }
+}
