@@ -3,6 +3,7 @@ using System.Text.Json;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Hosting;
+using HyperToken.Clustering;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace HyperToken.Discovery;
@@ -24,6 +25,7 @@ public static class HyperTokenDiscoveryHosting
             .Set("peer.address", options.Address)
             .Set("peer.seeds", options.Seeds)
             .Set("peer.contacts", options.ContactsPath)
+            .WithHostedShutdown()
             .AddStartup((system, _) => ServiceDirectory.For(system).Started);
     }
 

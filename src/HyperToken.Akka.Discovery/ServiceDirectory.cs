@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Discovery;
 using Akka.Event;
+using HyperToken.Clustering;
 using HyperToken.Configuration;
 using HyperToken.Overlay.Claims;
 
@@ -18,6 +19,7 @@ public sealed class ServiceDirectory : IExtension
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(250);
     private readonly SemaphoreSlim _requests = new(MaxRequests);
     private readonly DiscoveryPeer _peer;
+    private readonly HyperTokenExtension _peers;
     private readonly ILoggingAdapter _log;
     private readonly ShutdownTask _leaving;
 
@@ -26,15 +28,21 @@ public sealed class ServiceDirectory : IExtension
         Settings = DiscoverySettings.Of(system);
         Keys = new ServiceKeys(Settings.Secret);
         _log = Logging.GetLogger(system, typeof(ServiceDirectory));
+        _peers = HyperTokenExtension.For(system);
         _peer = new DiscoveryPeer(system, Settings);
 
         // Instances say that they have left before anything closes, and while the peer still runs.
         _leaving = new ShutdownTask(system, CoordinatedShutdown.PhaseBeforeServiceUnbind, "hypertoken-unregister");
+
+        // A host closes its web server before it shuts the actor system down.
+        HostedShutdown.HostOf(system)?.ApplicationStopping.Register(() => _ = _leaving.EndAllAsync());
     }
 
     internal DiscoverySettings Settings { get; }
 
     internal ServiceKeys Keys { get; }
+
+    internal DateTimeOffset Now => _peers.Clock.Calendar.GetUtcNow();
 
     /// <summary>Returns the directory of an actor system, and starts its peer on first use.</summary>
     /// <exception cref="HyperTokenConfigurationException">A setting is not allowed.</exception>
@@ -74,7 +82,8 @@ public sealed class ServiceDirectory : IExtension
         using var late = new CancellationTokenSource(limit);
         while (true)
         {
-            var slots = await Task.WhenAll(Enumerable.Range(0, ServiceKeys.Slots).Select(slot => FindInAsync(Keys.SlotOf(service, slot), late.Token))).ConfigureAwait(false);
+            var slots = (await Task.WhenAll(Enumerable.Range(0, ServiceKeys.Pages).Select(page => FindInPageAsync(service, page, late.Token))).ConfigureAwait(false))
+                .SelectMany(page => page).ToArray();
             var unanswered = slots.Count(found => found is null);
             if (unanswered < slots.Length)
             {
@@ -91,6 +100,10 @@ public sealed class ServiceDirectory : IExtension
             await Task.Delay(AskAgainAfter, late.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
+
+    /// <summary>Warns that clocks differ, at most once a minute.</summary>
+    internal void WarnOfClocks(string finding) =>
+        _peers.Limits.WarnOf(nameof(WarnOfClocks), $"Services may not find each other: {finding}. Synchronise the clocks.");
 
     /// <summary>Asks what is claimed for a key.</summary>
     internal Task<ClaimResult> FindAsync(byte[] key, CancellationToken stop) => AskAsync(peer => peer.FindClaimAsync(key), stop);
@@ -115,15 +128,44 @@ public sealed class ServiceDirectory : IExtension
         }
     }
 
+    /// <summary>Finds the instances in each slot of a page, if the page is in use. Null stands for a question that nobody has answered in time.</summary>
+    private async Task<ServiceDiscovery.ResolvedTarget[]?[]> FindInPageAsync(Lookup service, int page, CancellationToken stop)
+    {
+        if (page > 0)
+        {
+            if (await TryFindAsync(Keys.MarkOf(service, page), stop).ConfigureAwait(false) is not { Answers: > 0 } mark)
+                return [null];
+            if (mark.Claims.Count == 0)
+                return [];
+        }
+
+        return await Task.WhenAll(ServiceKeys.SlotsIn(page).Select(slot => FindInAsync(Keys.SlotOf(service, slot), stop))).ConfigureAwait(false);
+    }
+
     /// <summary>Finds the instances in a slot that have not left. Returns null if nobody answers in time.</summary>
     private async Task<ServiceDiscovery.ResolvedTarget[]?> FindInAsync(byte[] slot, CancellationToken stop)
     {
         if (await TryFindAsync(slot, stop).ConfigureAwait(false) is not { Answers: > 0 } answer)
             return null;
 
+        CompareClocks(answer);
         var instances = await Task.WhenAll(answer.Claims.Select(async claim =>
             Keys.Open(claim) is { } instance && !await HasLeftAsync(claim, stop).ConfigureAwait(false) ? instance : null)).ConfigureAwait(false);
         return [.. instances.OfType<ServiceDiscovery.ResolvedTarget>()];
+    }
+
+    /// <summary>Warns of claims that should have ended long ago, or end later than any registration does.</summary>
+    private void CompareClocks(ClaimResult slot)
+    {
+        WarnIfLarge(slot.Overdue, "ahead of that of another peer");
+        foreach (var claim in slot.Claims.Where(claim => Keys.Open(claim) is not null))
+            WarnIfLarge(claim.Until - ServiceRegistration.Lifetime - Now, "behind that of an instance");
+
+        void WarnIfLarge(TimeSpan difference, string direction)
+        {
+            if (difference > ServiceRegistration.ClockDifference)
+                WarnOfClocks($"this machine's clock is at least {difference.TotalSeconds:0} s {direction}");
+        }
     }
 
     /// <summary>An instance that has left cannot take its claim back, so it has made another one that says so.</summary>

@@ -9,8 +9,8 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Discovery;
 
 /// <summary>
-/// Turns services into keys of claims, and instances into their values. Each service has a fixed number of slots, each of which
-/// one instance can claim.
+/// Turns services into keys of claims, and instances into their values. Each service has a few pages of slots, and each slot is for one instance.
+/// Lookups ask for the first page, and for the others only while an instance marks them as in use.
 /// <list type="bullet">
 /// <item><description>Keys are hashes with the secret, so that peers which keep the claims learn neither the names of services nor the other keys.</description></item>
 /// <item><description>Values are encrypted for one slot and one author, so that nobody can copy them to pretend to be an instance.</description></item>
@@ -19,8 +19,11 @@ namespace HyperToken.Discovery;
 /// </summary>
 internal sealed class ServiceKeys
 {
-    /// <summary>The number of instances that a service can have. Lookups ask for all slots, because instances stop in any order.</summary>
+    /// <summary>The number of slots in a page. Lookups ask for all of them, because instances stop in any order.</summary>
     public const int Slots = 32;
+
+    /// <summary>The number of pages. An instance that has left keeps its slot until its claim ends, so restarts need more slots than there are instances.</summary>
+    public const int Pages = 4;
 
     /// <summary>The maximum length of a host name, as in DNS.</summary>
     private const int MaxHostLength = 255;
@@ -50,6 +53,26 @@ internal sealed class ServiceKeys
         writer.Write(service.Protocol ?? "");
         writer.Write(slot);
     });
+
+    /// <summary>Returns the numbers of the slots in a page.</summary>
+    public static IEnumerable<int> SlotsIn(int page) => Enumerable.Range(page * Slots, Slots);
+
+    /// <summary>Returns the key under which instances mark a page as in use.</summary>
+    public byte[] MarkOf(Lookup service, int page) => Hash(writer =>
+    {
+        writer.Write("mark");
+        writer.Write(SlotOf(service, page * Slots));
+    });
+
+    /// <summary>Creates the key pair that signs a mark. All instances have the same, so that their marks renew each other instead of contradicting.</summary>
+    public KeyPair CreateAuthorOf(byte[] mark)
+    {
+        // Without its highest bit, the number is below the order of the curve.
+        var number = HMACSHA256.HashData(_forNames, mark);
+        number[0] &= 0x7f;
+        using var key = ECDsa.Create(new ECParameters { Curve = ECCurve.NamedCurves.nistP256, D = number });
+        return KeyPair.Import(key.ExportPkcs8PrivateKey());
+    }
 
     /// <summary>Returns the key under which an instance says that it has left.</summary>
     public byte[] LeftOf(PeerId author) => Hash(writer =>

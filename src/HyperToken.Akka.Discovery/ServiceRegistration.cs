@@ -12,7 +12,11 @@ namespace HyperToken.Discovery;
 public sealed class ServiceRegistration : IAsyncDisposable
 {
     private const string NoAnswer = "no peer has answered";
-    private const string Full = "the service has 32 instances, which is the maximum";
+    private const string Full = "all 128 places of the service are taken by instances that run, or ran in the last 90 s";
+    private const string ClockIsBehind = "this machine's clock is a minute or more behind that of other peers";
+
+    /// <summary>How many slots to ask for at a time in the search for a free one.</summary>
+    private const int SlotsAtOnce = 4;
 
     /// <summary>For how long others find an instance that has crashed.</summary>
     internal static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(90);
@@ -29,7 +33,7 @@ public sealed class ServiceRegistration : IAsyncDisposable
     private static readonly TimeSpan LeaveLimit = TimeSpan.FromSeconds(3);
 
     /// <summary>The difference between the clocks of two peers that does no harm.</summary>
-    private static readonly TimeSpan ClockDifference = TimeSpan.FromSeconds(10);
+    internal static readonly TimeSpan ClockDifference = TimeSpan.FromSeconds(10);
 
     private readonly ServiceDirectory _directory;
     private readonly Lookup _service;
@@ -96,18 +100,17 @@ public sealed class ServiceRegistration : IAsyncDisposable
         {
             while (true)
             {
-                if (_slot is null || _mustMove)
-                    _slot = await FindFreeSlotAsync(late.Token).ConfigureAwait(false) ?? _slot;
+                // An instance moves to an earlier page when it can: lookups then need fewer questions, and older versions know only the first page.
+                var pages = _slot is null || _mustMove ? ServiceKeys.Pages : _slot.Page;
+                _slot = await FindFreeSlotAsync(pages, late.Token).ConfigureAwait(false) ?? _slot;
                 if (_slot is null)
                     return Full;
 
                 _hasClaimed = true;
                 var result = await ClaimAsync(_slot.Key, _slot.Value, Lifetime, late.Token).ConfigureAwait(false);
                 _mustMove = result.Refusal == ClaimOutcome.Conflict || result.Claims.Any(other => other.Author.CompareTo(_author.Id) < 0 && _directory.Keys.Open(other) is not null);
-                if (result.Keepers > 0)
-                    return null;
-                if (result.Refusal != ClaimOutcome.Conflict)
-                    return result.Answers == 0 ? NoAnswer : $"no peer keeps the claim ({result.Refusal})";
+                if (result is not { Keepers: 0, Refusal: ClaimOutcome.Conflict })
+                    return Judge(result) ?? await MarkAsync(_slot.Page, late.Token).ConfigureAwait(false);
 
                 // Two others were faster.
                 _slot = null;
@@ -124,19 +127,42 @@ public sealed class ServiceRegistration : IAsyncDisposable
         }
     }
 
-    /// <summary>Looks for a slot in random order, so that instances which start at the same time seldom choose the same.</summary>
-    private async Task<Slot?> FindFreeSlotAsync(CancellationToken stop)
+    /// <summary>Returns the reason if others cannot find a claim, and warns if only some of them can.</summary>
+    private string? Judge(ClaimResult result)
     {
-        var slots = Enumerable.Range(0, ServiceKeys.Slots).ToArray();
-        Random.Shared.Shuffle(slots);
-        foreach (var number in slots)
+        // The own peer has the same clock, so it keeps a claim that has ended for everybody else.
+        if (result is { Refusal: ClaimOutcome.Ended, Keepers: <= 1 })
+            return $"{ClockIsBehind}. Synchronise the clocks.";
+        if (result.Refusal == ClaimOutcome.Ended)
+            _directory.WarnOfClocks(ClockIsBehind);
+
+        return result.Keepers > 0 ? null : result.Answers == 0 ? NoAnswer : $"no peer keeps the claim ({result.Refusal})";
+    }
+
+    /// <summary>Has lookups ask for a page. Returns the reason if that fails.</summary>
+    private async Task<string?> MarkAsync(int page, CancellationToken stop)
+    {
+        if (page == 0)
+            return null;
+
+        var mark = _directory.Keys.MarkOf(_service, page);
+        using var author = _directory.Keys.CreateAuthorOf(mark);
+        return Judge(await _directory.AskAsync(peer => peer.ClaimAsync(mark, ReadOnlyMemory<byte>.Empty, _directory.Now + Lifetime, author), stop).ConfigureAwait(false));
+    }
+
+    /// <summary>Looks for a slot in the first pages, in each in random order, so that instances which start at the same time seldom choose the same.</summary>
+    private async Task<Slot?> FindFreeSlotAsync(int pages, CancellationToken stop)
+    {
+        for (var page = 0; page < pages; page++)
         {
-            var key = _directory.Keys.SlotOf(_service, number);
-            var result = await _directory.FindAsync(key, stop).ConfigureAwait(false);
-            if (result.Answers == 0)
-                throw new TimeoutException(NoAnswer);
-            if (result.Claims.Count == 0)
-                return new Slot(key, _directory.Keys.Seal(key, _author.Id, _instance));
+            foreach (var keys in ServiceKeys.SlotsIn(page).Shuffle().Select(slot => _directory.Keys.SlotOf(_service, slot)).Chunk(SlotsAtOnce))
+            {
+                var results = await Task.WhenAll(keys.Select(key => _directory.FindAsync(key, stop))).ConfigureAwait(false);
+                if (results.Any(result => result.Answers == 0))
+                    throw new TimeoutException(NoAnswer);
+                if (Array.FindIndex(results, result => result.Claims.Count == 0) is var free and >= 0)
+                    return new Slot(page, keys[free], _directory.Keys.Seal(keys[free], _author.Id, _instance));
+            }
         }
 
         return null;
@@ -166,7 +192,7 @@ public sealed class ServiceRegistration : IAsyncDisposable
     }
 
     private Task<ClaimResult> ClaimAsync(byte[] key, byte[] value, TimeSpan lifetime, CancellationToken stop) =>
-        _directory.AskAsync(peer => peer.ClaimAsync(key, value, DateTimeOffset.UtcNow + lifetime, _author), stop);
+        _directory.AskAsync(peer => peer.ClaimAsync(key, value, _directory.Now + lifetime, _author), stop);
 
     /// <summary>Logs when others can no longer find the instance, and when they can again, and not every attempt.</summary>
     private void Report(string? trouble)
@@ -182,7 +208,8 @@ public sealed class ServiceRegistration : IAsyncDisposable
         _trouble = trouble;
     }
 
+    /// <param name="Page">The page that has the slot.</param>
     /// <param name="Key">The key of the slot.</param>
     /// <param name="Value">The encrypted instance. It stays the same, because another value would contradict this one.</param>
-    private sealed record Slot(byte[] Key, byte[] Value);
+    private sealed record Slot(int Page, byte[] Key, byte[] Value);
 }

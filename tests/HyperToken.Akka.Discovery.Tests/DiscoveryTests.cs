@@ -7,8 +7,7 @@ namespace HyperToken.Discovery.Tests;
 
 public sealed class DiscoveryTests(Network network) : IClassFixture<Network>
 {
-    /// <summary>With fewer free slots, an instance may have to wait until the claims of others have ended.</summary>
-    private const int Instances = ServiceKeys.Slots * 5 / 8;
+    private const int Instances = 20;
 
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
 
@@ -36,6 +35,21 @@ public sealed class DiscoveryTests(Network network) : IClassFixture<Network>
 
         await one.Terminate();
         Assert.Empty(await FindAsync(other, new Lookup("leaving")));
+    }
+
+    [Fact]
+    public async Task Restarted_instances_should_be_found_while_the_claims_of_the_former_ones_last()
+    {
+        var (system, service) = (network.Start(), new Lookup("restarted"));
+        for (var port = 1; port <= Instances; port++)
+            await (await RegisterAsync(system, service, new ResolvedTarget("10.0.0.5", port))).DisposeAsync();
+
+        int?[] ports = [.. Enumerable.Range(101, Instances)];
+        foreach (var port in ports)
+            await RegisterAsync(system, service, new ResolvedTarget("10.0.0.5", port));
+
+        Assert.Equal(ports, await FindAsync(network.Start(), service));
+        await system.Terminate();
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Discovery;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -28,6 +29,21 @@ public sealed class HostingTests(Network network) : IClassFixture<Network>
         var found = await Akka.Discovery.Discovery.Get(system).Default.Lookup("hosted", Patience.Limit);
         Assert.Equal(Akka.Cluster.Cluster.Get(system).SelfAddress.Port, Assert.Single(found.Addresses).Port);
         Assert.Equal(Secret, ServiceDirectory.For(system).Settings.Secret);
+        await service.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_service_that_stops_should_no_longer_be_found_while_its_last_requests_still_find_others()
+    {
+        using var service = BuildService(akka => akka.WithHyperTokenDiscovery(new DiscoveryOptions { Listen = "127.0.0.1:0", Seeds = [network.Address] }));
+        await service.StartAsync();
+        var system = service.Services.GetRequiredService<ActorSystem>();
+        Assert.False(system.Settings.Config.GetBoolean("akka.coordinated-shutdown.run-by-clr-shutdown-hook"));
+        var (directory, name) = (ServiceDirectory.For(system), new Lookup("stopping"));
+        await directory.Register(name, new ServiceDiscovery.ResolvedTarget("10.0.0.5", 1)).Registered.WaitAsync(Patience.Limit);
+
+        service.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+        await Patience.UntilAsync(async () => (await directory.FindAsync(name, Patience.Limit)).Count == 0, "it is gone");
         await service.StopAsync();
     }
 

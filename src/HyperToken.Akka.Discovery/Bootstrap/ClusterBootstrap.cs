@@ -222,7 +222,7 @@ public sealed class ClusterBootstrap
     {
         var found = await _directory.FindAsync(new Lookup(_settings.Service), FindLimit).ConfigureAwait(false);
         var self = _cluster.SelfAddress;
-        var nodes = found.Where(node => node.Port is not null).Select(node => new Address(self.Protocol, self.System, node.Host, node.Port))
+        var nodes = found.Where(node => node.Port is not null).Take(ServiceKeys.Slots).Select(node => new Address(self.Protocol, self.System, node.Host, node.Port))
             .Concat(_toldOf).Append(self).Distinct().Take(2 * ServiceKeys.Slots);
         var answers = await Task.WhenAll(nodes.Select(async node => (Node: node, Knows: await AskAsync<NodeKnows>(node, new AskNode(self)).ConfigureAwait(false)))).ConfigureAwait(false);
         return (answers.Where(answer => answer.Knows is not null).ToDictionary(answer => answer.Node, answer => answer.Knows!),

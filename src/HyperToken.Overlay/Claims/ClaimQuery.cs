@@ -21,6 +21,8 @@ internal sealed class ClaimQuery(uint number, PeerId key, Claim? claim, Instant 
     /// <summary>The peers whose answers count, or null while the lookup is running.</summary>
     private PeerId[]? _keepers;
 
+    private TimeSpan _overdue;
+
     public uint Number { get; } = number;
 
     public PeerId Key { get; } = key;
@@ -56,6 +58,7 @@ internal sealed class ClaimQuery(uint number, PeerId key, Claim? claim, Instant 
             return new ClaimResult(Key, _claims, counted, counted + answers.Count - keepers)
             {
                 Contacts = Contacts,
+                Overdue = _overdue,
                 Refusal = Claim is not null && refusals.Count > 0 ? refusals.MaxBy(reason => reason.Value).Key : null,
             };
         }
@@ -82,6 +85,7 @@ internal sealed class ClaimQuery(uint number, PeerId key, Claim? claim, Instant 
     public bool Answered(in PeerId from, ClaimOutcome outcome, IReadOnlyList<Claim> kept, DateTimeOffset date)
     {
         _awaited.Remove(from);
+        _overdue = kept.Select(claim => date - claim.Until).Append(_overdue).Max();
         var current = kept.Where(claim => claim.Until > date).ToList();
         foreach (var other in current)
         {
@@ -134,6 +138,9 @@ public sealed record ClaimResult(PeerId Key, IReadOnlyList<Claim> Claims, int Ke
 
     /// <summary>The number of peers that were asked, most of them only for others.</summary>
     internal int Contacts { get; init; }
+
+    /// <summary>How long ago a claim has ended that a keeper still has. This peer's clock is ahead of the keeper's by at least as much.</summary>
+    internal TimeSpan Overdue { get; init; }
 
     /// <summary>Whether two claims contradict each other.</summary>
     public bool IsConflict => Claims.Count > 1;
