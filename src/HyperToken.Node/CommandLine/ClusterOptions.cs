@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
+using Akka.Configuration;
 
 namespace HyperToken.Node.CommandLine;
 
@@ -17,7 +18,7 @@ internal sealed class ClusterOptions
 
     private readonly Option<string[]> _seeds = new("--cluster-seed")
     {
-        Description = "A node that is in the cluster already; repeat the option to name several. Without any, this is the first node. SYSTEM is the name of its actor system, if it is a service of yours",
+        Description = "A node through which to join the cluster. Give every node the same two or three, in the same order: the first begins the cluster if no other is in one. SYSTEM is the name of its actor system, if it is a service of yours",
         HelpName = "[SYSTEM@]HOST:PORT",
         CustomParser = JoinOptions.SplitAddresses,
     };
@@ -46,21 +47,24 @@ internal sealed class ClusterOptions
 
     /// <summary>The name that the actor system needs: all nodes of a cluster have the same.</summary>
     public string SystemName(ParseResult parsed) =>
-        parsed.GetValue(_seeds)?.Select(seed => Split(seed).System).FirstOrDefault(system => system is not null) ?? DefaultSystem;
+        (parsed.GetValue(_seeds) ?? []).Append(parsed.GetValue(_node) ?? "").Select(node => Split(node).System).FirstOrDefault(system => system is not null) ?? DefaultSystem;
 
     /// <summary>The settings of Akka.NET that follow from the options; nothing without them.</summary>
-    public string ToSettings(ParseResult parsed)
+    /// <param name="parsed">The options.</param>
+    /// <param name="config">The other settings, which may switch on TLS.</param>
+    public string ToSettings(ParseResult parsed, Config config)
     {
         if (parsed.GetValue(_node) is not { } node)
             return "";
 
-        var (host, port) = Parse(node)!.Value;
+        var (host, port) = Parse(Split(node).Node)!.Value;
+        var protocol = config.GetString("akka.remote.dot-netty.tcp.enable-ssl") is "on" or "true" or "yes" ? "akka.ssl.tcp" : "akka.tcp";
         var seeds = parsed.GetValue(_seeds) is { Length: > 0 } given ? given : [node];
         return $$"""
             akka {
               actor.provider = cluster
               remote.dot-netty.tcp { hostname = "{{host}}", port = {{port}} }
-              cluster.seed-nodes = [{{string.Join(", ", seeds.Select(seed => $"\"akka.tcp://{SystemName(parsed)}@{Split(seed).Node}\""))}}]
+              cluster.seed-nodes = [{{string.Join(", ", seeds.Select(seed => $"\"{protocol}://{SystemName(parsed)}@{Split(seed).Node}\""))}}]
             }
 
             """;

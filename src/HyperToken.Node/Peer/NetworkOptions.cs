@@ -107,7 +107,7 @@ internal sealed class NetworkOptions
     /// <exception cref="UsageException">The file of the secret cannot be read.</exception>
     public Config Configure(ParseResult parsed, Config config) =>
         ConfigurationFactory.ParseString(
-            _cluster.ToSettings(parsed) + ClaimsOption.ToSetting(parsed.GetValue(_claims)) + SecretFile.ToNetworkSecret(parsed.GetValue(_secret)))
+            _cluster.ToSettings(parsed, config) + ClaimsOption.ToSetting(parsed.GetValue(_claims)) + SecretFile.ToNetworkSecret(parsed.GetValue(_secret)))
             .WithFallback(config);
 
     /// <summary>The checked options.</summary>

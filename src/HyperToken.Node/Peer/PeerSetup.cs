@@ -1,6 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
+using Akka.Cluster;
+using Akka.Event;
 using HyperToken.Clustering;
 using HyperToken.Configuration;
 using HyperToken.Inspection;
@@ -23,6 +25,9 @@ internal static class PeerSetup
     {
         if (settings.KeyPath is null && options.Address is not null && system.HyperToken().Settings.ClaimsFile is not null)
             throw new UsageException("--claims needs --key FILE: a peer keeps the claims that are closest to its id, so it must have the same id after a restart.");
+
+        if (settings.IsInCluster && Cluster.Get(system) is var cluster && cluster.Settings.SeedNodes.All(cluster.SelfAddress.Equals))
+            system.Log.Warning("This node knows no other, so after a restart it begins a second cluster. Give every node the same --cluster-seed options: this node first, then one or two others.");
 
         return settings.IsInCluster ? ClusterPeer.StartPeerAsync(system, options) : system.HyperToken().StartPeerAsync(options);
     }

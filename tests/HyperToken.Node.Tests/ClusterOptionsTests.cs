@@ -1,0 +1,41 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text.Json;
+
+namespace HyperToken.Node.Tests;
+
+[Collection("networks")]
+public sealed class ClusterOptionsTests : IDisposable
+{
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory();
+
+    public void Dispose() => _folder.Delete(recursive: true);
+
+    [Fact]
+    public async Task Nodes_with_TLS_should_form_a_cluster_and_one_that_knows_no_other_should_warn_of_its_restart()
+    {
+        var config = await WriteTlsSettingsAsync();
+        var (first, second) = ($"shop@127.0.0.1:{Ports.Free()}", $"127.0.0.1:{Ports.Free()}");
+        using var one = NodeProcess.Start("peer", "--listen", "127.0.0.1:0", "--config", config, "--cluster", first);
+        await one.ShowsAsync("listens at");
+        using var other = NodeProcess.Start("peer", "--listen", "127.0.0.1:0", "--config", config, "--cluster", second, "--cluster-seed", first);
+        await other.ShowsAsync($"joined through akka.ssl.tcp://{first}");
+        Assert.Contains("after a restart it begins a second cluster", one.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("second cluster", other.Error, StringComparison.Ordinal);
+    }
+
+    private async Task<string> WriteTlsSettingsAsync()
+    {
+        var (pfx, config) = (Path.Combine(_folder.FullName, "node.pfx"), Path.Combine(_folder.FullName, "cluster.conf"));
+        using var key = RSA.Create(2048);
+        using var certificate = new CertificateRequest("CN=node", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1)
+            .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        await File.WriteAllBytesAsync(pfx, certificate.Export(X509ContentType.Pfx));
+
+        // This machine does not trust a certificate that the test has made.
+        await File.WriteAllTextAsync(config, $$"""
+            akka.remote.dot-netty.tcp { enable-ssl = on, ssl { certificate.path = {{JsonSerializer.Serialize(pfx)}}, suppress-validation = on } }
+            """);
+        return config;
+    }
+}
