@@ -84,6 +84,7 @@ public sealed class ClusterPeer : IAsyncDisposable
         {
             Address = MemberAddress.Join(options.Address, node.Provider.DefaultAddress),
             Dialler = (handshake, settings) => new RemoteDialler(node, handshake, settings),
+            DelaysAcks = true,
         }).ConfigureAwait(false);
         try
         {

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Akka.Actor;
 using Akka.Event;
+using Akka.Streams;
 using HyperToken.Configuration;
 using HyperToken.Links;
 using HyperToken.Links.Sockets;
@@ -31,6 +32,7 @@ namespace HyperToken;
 public sealed class HyperTokenExtension : IExtension
 {
     private readonly ClaimFiles _claimFiles;
+    private readonly IMaterializer _materializer;
 
     internal HyperTokenExtension(ExtendedActorSystem system)
     {
@@ -43,6 +45,9 @@ public sealed class HyperTokenExtension : IExtension
         // peers that start at once would occupy every thread the scheduler could start on, so a single timer starts it here.
         system.Scheduler.ScheduleTellOnce(TimeSpan.Zero, ActorRefs.Nobody, PeerRequests.Done.Instance, ActorRefs.NoSender);
         System = system;
+
+        // Not the system's default materializer, which the application may shut down.
+        _materializer = ActorMaterializer.Create(system, namePrefix: "hypertoken-packs");
         Limits = new LimitLog(Logging.GetLogger(system, typeof(HyperTokenExtension)));
         Guardian = system.ActorOf(Props.Create<HyperTokenGuardian>().WithDeploy(Deploy.Local), "hypertoken");
 
@@ -108,10 +113,10 @@ public sealed class HyperTokenExtension : IExtension
             ? new Contact(options.Id ?? NewId())
             : Contact.Sign(
                 keys, address ?? Contact.NoAddress, address is null ? ContactMode.Leaf : ContactMode.Server, AbilitiesOf(settings), PeerMemory.NextByClock);
-        settings = settings with { Peer = settings.Peer.For(contact) };
+        settings = settings with { Peer = settings.Peer.For(contact) with { DelaysAcks = options.DelaysAcks } };
         var memory = new PeerMemory(contact, settings);
         var seed = options.RandomSeed ?? BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8));
-        var blueprint = new PeerBlueprint(contact, keys, Diallers(options, keys, settings, memory), settings, seed, options.Observer, Network, Clock, memory)
+        var blueprint = new PeerBlueprint(contact, keys, Diallers(options, keys, settings, memory), settings, seed, options.Observer, Network, Clock, _materializer, memory)
         {
             ClaimFile = await ReadClaimsAsync(options, settings, memory).ConfigureAwait(false),
         };

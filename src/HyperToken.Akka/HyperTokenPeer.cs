@@ -13,6 +13,7 @@ using HyperToken.Overlay.Records;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Peers;
+using HyperToken.Publishing;
 using HyperToken.Seeds;
 
 namespace HyperToken;
@@ -106,8 +107,8 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Publishes a message to every peer. The task ends when the links have taken the message, or the first parts of a large one; it waits while most of them
-    /// are full.
+    /// Publishes a message to every peer. The task ends when the message is on its way, or the first parts of a large one: the links have taken it, or it
+    /// leaves with the next pack. The task waits while most links are full.
     /// </summary>
     /// <param name="type">The application's name for the kind of message, at most 256 characters.</param>
     /// <param name="payload">The content, at most <c>hypertoken.broadcast.max-payload</c>. Must not be changed afterwards.</param>
@@ -116,7 +117,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// The message was not published: too many others are waiting (<c>hypertoken.publish.max-waiting</c>), or it has waited for too long
     /// (<c>publish.max-wait</c>).
     /// </exception>
-    public Task<BroadcastReceipt> BroadcastAsync(string type, ReadOnlyMemory<byte> payload) => PublishAsync(type, payload);
+    public Task<BroadcastReceipt> BroadcastAsync(string type, ReadOnlyMemory<byte> payload) => PublishAsync(new ReceiptedPublication(type, payload));
 
     /// <summary>
     /// Publishes a message to every peer, and reports how much of it others have taken over. The task ends when that is everything: those peers spread the
@@ -135,7 +136,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(progress);
         stop.ThrowIfCancellationRequested();
         var reports = new ProgressReports(progress, Logging.GetLogger(Extension.System, this));
-        var publishing = AskAsync<BroadcastReceipt>(new PeerRequests.Broadcast(type, payload) { Progress = reports }, Settings.Publish.MaxWait);
+        var publishing = PublishAsync(new ReceiptedPublication(type, payload) { Progress = reports });
         var receipt = await publishing.WaitAsync(stop).ConfigureAwait(false);
 
         // From here on it takes as long as it takes, so only the peer's end can cut it short.
@@ -259,7 +260,7 @@ public sealed class HyperTokenPeer : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(handler);
         var subscriber = await Extension.Guardian
             .Ask<IActorRef>(new HyperTokenGuardian.StartSubscriber(Actor, handler), _timeout).ConfigureAwait(false);
-        await SubscribeAsync(subscriber).ConfigureAwait(false);
+        await AskAsync<PeerRequests.Done>(new PeerRequests.Subscribe(subscriber, new Interest(TakesBatches: true))).ConfigureAwait(false);
         return new Subscription(subscriber, _timeout);
     }
 
@@ -270,7 +271,12 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     public Task LeaveAsync() => LeaveAsync(Settings.Publish.LeaveWait);
 
     /// <summary>Stops the peer at once, as a crash would, without a word to its neighbours.</summary>
-    public Task KillAsync() => Actor.GracefulStop(_timeout);
+    public Task KillAsync()
+    {
+        // Callers were told that the messages in the open pack are on their way.
+        Actor.Tell(PeerRequests.SendPack.Instance, ActorRefs.NoSender);
+        return Actor.GracefulStop(_timeout);
+    }
 
     /// <summary>Stops the peer as <see cref="KillAsync"/> does, if it still runs. Prefer <see cref="LeaveAsync()"/>, which spares the neighbours a search.</summary>
     public async ValueTask DisposeAsync() => await KillAsync().ConfigureAwait(false);
@@ -292,20 +298,21 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// <summary>Has broadcasts wait in their order until a task ends, however it ends.</summary>
     internal async Task HoldBroadcastsAsync(Task until)
     {
-        Actor.Tell(new PeerRequests.HoldBroadcasts(IsHeld: true), ActorRefs.NoSender);
+        _memory.Publications.Pause(true);
 
         // Their callers must get an answer before ask-timeout is over.
         await until.WaitAsync(_timeout / 2).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Actor.Tell(new PeerRequests.HoldBroadcasts(IsHeld: false), ActorRefs.NoSender);
+        _memory.Publications.Pause(false);
     }
 
     /// <summary>Starts an actor that works with this peer, such as a relay. It is told everything, also what relays tell each other.</summary>
     /// <param name="companion">The actor.</param>
     /// <param name="name">What it is; its name also has the peer's id.</param>
-    internal async Task<IActorRef> StartCompanionAsync(Props companion, string name)
+    /// <param name="interest">Narrows down which messages it gets, and says how.</param>
+    internal async Task<IActorRef> StartCompanionAsync(Props companion, string name, Interest interest = default)
     {
         var actor = await Extension.Guardian.Ask<IActorRef>(new HyperTokenGuardian.StartCompanion(companion, $"{name}-{Id.ShortId}"), _timeout).ConfigureAwait(false);
-        await AskAsync<PeerRequests.Done>(new PeerRequests.Subscribe(actor, IsCompanion: true)).ConfigureAwait(false);
+        await AskAsync<PeerRequests.Done>(new PeerRequests.Subscribe(actor, interest with { IsCompanion = true })).ConfigureAwait(false);
         return actor;
     }
 
@@ -317,17 +324,23 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     internal async Task<ClaimResult> FindClaimAsync(PeerId key) =>
         (await AskAsync<ClaimCompleted>(new PeerRequests.FindClaims(key)).ConfigureAwait(false)).Result;
 
-    /// <summary>Publishes a message, and tells an actor of this node as soon as it is published.</summary>
-    internal Task<BroadcastReceipt> PublishAsync(string type, ReadOnlyMemory<byte> payload, (IActorRef Actor, object Message)? published = null) =>
-        AskAsync<BroadcastReceipt>(new PeerRequests.Broadcast(type, payload) { Published = published }, Settings.Publish.MaxWait);
+    /// <summary>Queues a message for the peer's stream of broadcasts.</summary>
+    internal void Publish(Publication publication) => _memory.Publications.Add(publication);
+
+    /// <inheritdoc cref="Publish"/>
+    internal Task<TResult> PublishAsync<TResult>(Publication<TResult> publication)
+    {
+        Publish(publication);
+        return publication.Task;
+    }
 
     /// <summary>Publishes a message and counts the peers it reaches, and tells an actor of this node as soon as it is published.</summary>
     internal Task<ReachKnown> PublishAcknowledgedAsync(
-        string type, ReadOnlyMemory<byte> payload, TimeSpan limit, (IActorRef Actor, object Message)? published = null)
+        string type, ReadOnlyMemory<byte> payload, TimeSpan limit, (IActorRef Actor, object Message)? echo = null)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(limit, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(limit, _timeout);
-        return AskAsync<ReachKnown>(new PeerRequests.Broadcast(type, payload, limit) { Published = published }, WayOf(payload, Settings.Publish.MaxWait));
+        return PublishAsync(new AcknowledgedPublication(type, payload, limit) { Echo = echo });
     }
 
     /// <summary>Returns a limit for <see cref="BroadcastAcknowledgedAsync"/>: the wanted one, unless <c>hypertoken.ask-timeout</c> is too short for it.</summary>
@@ -373,7 +386,17 @@ public sealed class HyperTokenPeer : IAsyncDisposable
 
     private async Task LeaveOnceAsync(TimeSpan wait)
     {
-        await AskAsync<PeerRequests.Done>(new PeerRequests.Leave(wait), wait + Settings.Link.CloseTimeout).ConfigureAwait(false);
+        _memory.Publications.IsLeaving = true;
+        try
+        {
+            await AskAsync<PeerRequests.Done>(new PeerRequests.Leave(wait), wait + Settings.Link.CloseTimeout).ConfigureAwait(false);
+        }
+        finally
+        {
+            // A peer that has left has closed the queue for good. One that has crashed instead goes on.
+            _memory.Publications.IsLeaving = false;
+        }
+
         await KillAsync().ConfigureAwait(false);
     }
 

@@ -35,4 +35,7 @@ public sealed record PeerOptions
 
     /// <summary>Is called for every message that the peer sends, receives or loses, to measure it.</summary>
     public IPeerObserver? Observer { get; init; }
+
+    /// <inheritdoc cref="Overlay.Peer.PeerSettings.DelaysAcks"/>
+    internal bool DelaysAcks { get; init; }
 }

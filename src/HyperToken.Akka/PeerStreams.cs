@@ -2,11 +2,13 @@ using Akka;
 using Akka.Actor;
 using Akka.Streams;
 using Akka.Streams.Dsl;
+using HyperToken.Overlay.Broadcast.Packs;
 using HyperToken.Peers;
+using HyperToken.Topics;
 
 namespace HyperToken;
 
-/// <summary>A peer as the beginning or the end of a stream of Akka.Streams.</summary>
+/// <summary>A peer or a topic as the beginning or the end of a stream of Akka.Streams.</summary>
 public static class PeerStreams
 {
     /// <summary>
@@ -21,11 +23,11 @@ public static class PeerStreams
         ArgumentNullException.ThrowIfNull(peer);
         ArgumentOutOfRangeException.ThrowIfLessThan(bufferSize, 1);
         return Source.ActorRef<IPeerEvent>(bufferSize, OverflowStrategy.Fail)
-            .WatchTermination((source, ended) => SubscribeAsync(peer, source, ended))
+            .WatchTermination((source, ended) => SubscribeAsync(peer, peer.SubscribeAsync, source, ended))
             .Collect(static happened => happened is MessageReceived, static happened => (MessageReceived)happened);
     }
 
-    /// <summary>A sink that publishes each element to every peer. It takes the next one when the links have taken the one before.</summary>
+    /// <summary>A sink that publishes each element to every peer. It takes the next one when the one before is on its way.</summary>
     /// <returns>The sink. Its materialized task ends with the stream, and fails like <see cref="HyperTokenPeer.BroadcastAsync(string, ReadOnlyMemory{byte})"/>.</returns>
     public static Sink<(string Type, ReadOnlyMemory<byte> Payload), Task<Done>> Broadcasts(this HyperTokenPeer peer)
     {
@@ -35,13 +37,49 @@ public static class PeerStreams
             .ToMaterialized(Sink.Ignore<BroadcastReceipt>(), Keep.Right);
     }
 
-    private static async Task SubscribeAsync(HyperTokenPeer peer, IActorRef source, Task ended)
+    /// <summary>
+    /// A source of the objects of type <typeparamref name="T"/> that are published to a topic from now on, in the order of each
+    /// publisher. It completes when the peer stops. A slow reader does not slow down the publishers of a whole network, so objects
+    /// wait for it in a buffer.
+    /// </summary>
+    /// <param name="topics">The topics of this node.</param>
+    /// <param name="topic">The topic's name.</param>
+    /// <param name="bufferSize">How many objects may wait for the stream.</param>
+    /// <param name="overflow">What happens to further ones: any strategy but <see cref="OverflowStrategy.Backpressure"/>.</param>
+    /// <returns>The source. Its materialized task ends when the subscription has begun.</returns>
+    public static Source<T, Task> AsSource<T>(this HyperTokenTopics topics, string topic, int bufferSize, OverflowStrategy overflow)
+    {
+        ArgumentNullException.ThrowIfNull(topics);
+        ArgumentException.ThrowIfNullOrEmpty(topic);
+        ArgumentOutOfRangeException.ThrowIfLessThan(bufferSize, 1);
+        return Source.ActorRef<object>(bufferSize, overflow)
+            .WatchTermination((source, ended) => SubscribeAsync(topics.Peer, actor => topics.SubscribeAsync(topic, actor), source, ended))
+            .Collect(static message => message is T, static message => (T)message);
+    }
+
+    /// <summary>A sink that publishes each element to a topic, in order. Its demand ends while the peer's links are full.</summary>
+    /// <returns>The sink. Its materialized task ends with the stream, and fails like <see cref="HyperTokenTopics.PublishAsync"/>.</returns>
+    public static Sink<T, Task<Done>> AsSink<T>(this HyperTokenTopics topics, string topic)
+        where T : notnull
+    {
+        ArgumentNullException.ThrowIfNull(topics);
+        ArgumentException.ThrowIfNullOrEmpty(topic);
+        return Flow.Create<T>()
+            .SelectAsync(Math.Clamp(topics.Peer.Settings.Publish.MaxWaiting, 1, Pack.MaxMessages), async message =>
+            {
+                await topics.PublishAsync(topic, message, ActorRefs.Nobody).ConfigureAwait(false);
+                return Done.Instance;
+            })
+            .ToMaterialized(Sink.Ignore<Done>(), Keep.Right);
+    }
+
+    private static async Task SubscribeAsync(HyperTokenPeer peer, Func<IActorRef, Task> subscribe, IActorRef source, Task ended)
     {
         var completion = peer.Stopped.Register(() => source.Tell(new Status.Success(Done.Instance), ActorRefs.NoSender));
         _ = ended.ContinueWith(_ => completion.Dispose(), TaskScheduler.Default);
         try
         {
-            await peer.SubscribeAsync(source).ConfigureAwait(false);
+            await subscribe(source).ConfigureAwait(false);
         }
         catch (Exception e)
         {

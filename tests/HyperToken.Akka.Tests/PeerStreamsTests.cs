@@ -1,6 +1,7 @@
 using Akka.Streams;
 using Akka.Streams.Dsl;
 using HyperToken.Peers;
+using HyperToken.Topics;
 
 namespace HyperToken.Tests;
 
@@ -19,6 +20,20 @@ public sealed class PeerStreamsTests : LiveTestKit
 
         var messages = await received.WaitAsync(Patience);
         Assert.Equal(["a", "b", "c"], messages.Select(message => message.Body.Type).Order());
+    }
+
+    [Fact]
+    public async Task What_a_topics_sink_takes_should_come_out_of_a_source_for_its_type_in_order()
+    {
+        const int Count = 5_000;
+        var topics = await Task.WhenAll((await StartNetworkAsync(2)).Select(HyperTokenTopics.StartAsync));
+        var (subscribed, received) = topics[1].AsSource<int>("numbers", 2 * Count, OverflowStrategy.Fail).Take(Count)
+            .ToMaterialized(Sink.Seq<int>(), Keep.Both).Run(Sys.Materializer());
+        await subscribed.WaitAsync(Patience);
+        await topics[0].PublishAsync("numbers", "no number");
+        await Source.From(Enumerable.Range(0, Count)).RunWith(topics[0].AsSink<int>("numbers"), Sys.Materializer()).WaitAsync(Patience);
+
+        Assert.Equal(Enumerable.Range(0, Count), await received.WaitAsync(Patience));
     }
 
     [Fact]

@@ -19,7 +19,7 @@ internal sealed class RemoteChannel : IByteChannel
     private const int MaxSegments = 1024;
 
     /// <summary>When to tell the other side what was read. Each such message costs as much as a segment.</summary>
-    private const int TellAfterBytes = 32 << 10;
+    private const int TellAfterBytes = 3 * SegmentBytes;
 
     private const int TellAfterSegments = MaxSegments / 4;
     private static readonly TimeSpan LastSends = TimeSpan.FromSeconds(2);
@@ -54,6 +54,9 @@ internal sealed class RemoteChannel : IByteChannel
     }
 
     public string RemoteName { get; }
+
+    /// <summary>Anybody who can forge a segment can send this node any message anyway.</summary>
+    public bool IsTrusted => true;
 
     public PipeReader Input => _in.Reader;
 

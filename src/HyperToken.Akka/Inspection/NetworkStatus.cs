@@ -49,7 +49,7 @@ public sealed class NetworkStatus
 
         var status = new NetworkStatus(peer, name ?? Environment.MachineName);
         var props = Props.Create<StatusActor>(peer, (Func<PeerReport, NodeStatus>)status.Describe).WithDeploy(Deploy.Local);
-        status._actor = await peer.StartCompanionAsync(props, "status").ConfigureAwait(false);
+        status._actor = await peer.StartCompanionAsync(props, "status", new Interest(OnlyType: StatusQuestion.MessageType)).ConfigureAwait(false);
         return peer.Status = status;
     }
 

@@ -1,4 +1,3 @@
-using Akka.Actor;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
@@ -23,6 +22,9 @@ internal interface ILink : IAttachment
     /// <summary>Whether this side closed the link because the other sent nonsense; what is still queued from there is dropped.</summary>
     bool IsFaulty { get; }
 
+    /// <inheritdoc cref="Channels.IByteChannel.IsTrusted"/>
+    bool IsTrusted { get; }
+
     /// <summary>Whether the peer's actor sends over this link. For that actor alone: it asks for every frame that arrives.</summary>
     bool IsAdopted { get; set; }
 
@@ -32,8 +34,8 @@ internal interface ILink : IAttachment
     /// <summary>Takes a frame, to send or to drop it as its limits say; false when the link is closed.</summary>
     bool TrySend(in EncodedFrame frame, Instant now);
 
-    /// <summary>Whether the publisher may go on; if not, its peer is told by <see cref="LinkHasRoom"/> when it may.</summary>
-    bool HasRoom();
+    /// <summary>Whether the publisher may go on; if not, the link calls <paramref name="onRoom"/> when it may, or when the link closes.</summary>
+    bool HasRoom(Action onRoom);
 
     /// <summary>The link is in use.</summary>
     void Used(Instant now);
@@ -46,14 +48,4 @@ internal interface ILink : IAttachment
 
     /// <summary>What the link has carried, and what waits for it.</summary>
     LinkReport Report();
-}
-
-/// <summary>A link of the peer that had no room has room again.</summary>
-internal sealed class LinkHasRoom : INoSerializationVerificationNeeded
-{
-    public static readonly LinkHasRoom Instance = new();
-
-    private LinkHasRoom()
-    {
-    }
 }

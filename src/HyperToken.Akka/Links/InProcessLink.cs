@@ -24,7 +24,7 @@ internal sealed class InProcessLink : ILink
     private long _bytesIn;
     private long _bytesOut;
     private long _dropped;
-    private int _wantsRoom;
+    private Action? _onRoom;
     private volatile bool _isFaulty;
 
     private InProcessLink(InProcessEndpoint near, InProcessEndpoint remote, LinkSettings limits, Connection connection)
@@ -47,6 +47,8 @@ internal sealed class InProcessLink : ILink
     public bool IsAdopted { get; set; }
 
     public bool IsFaulty => _isFaulty;
+
+    public bool IsTrusted => false;
 
     public Instant LastUsed => new(Volatile.Read(ref _lastUsed));
 
@@ -100,13 +102,13 @@ internal sealed class InProcessLink : ILink
         return true;
     }
 
-    public bool HasRoom()
+    public bool HasRoom(Action onRoom)
     {
         if (!IsFull)
             return true;
 
         // First the wish, then the question again: the other side asks for the wish after it has made room.
-        Interlocked.Exchange(ref _wantsRoom, 1);
+        Interlocked.Exchange(ref _onRoom, onRoom);
         return _connection.IsClosed || !IsFull;
     }
 
@@ -142,6 +144,8 @@ internal sealed class InProcessLink : ILink
 
         _remote.Detach(_other);
         _near.Detach(this);
+        MakeRoom();
+        _other.MakeRoom();
         _remote.Peer.Tell(new PeerActor.DirectLinkClosed(_other, reason), ActorRefs.NoSender);
     }
 
@@ -149,10 +153,8 @@ internal sealed class InProcessLink : ILink
 
     private void MakeRoom()
     {
-        if (Volatile.Read(ref _wantsRoom) != 0
-            && LinkLoad.IsRelieved(QueuedFrames, QueuedBytes, _limits)
-            && Interlocked.Exchange(ref _wantsRoom, 0) != 0)
-            _near.Peer.Tell(LinkHasRoom.Instance, ActorRefs.NoSender);
+        if (Volatile.Read(ref _onRoom) is not null && (_connection.IsClosed || LinkLoad.IsRelieved(QueuedFrames, QueuedBytes, _limits)))
+            Interlocked.Exchange(ref _onRoom, null)?.Invoke();
     }
 
     /// <summary>What the two sides share.</summary>

@@ -21,9 +21,8 @@ internal sealed class LinkBook
         _links.TryGetValue(to, out var link) && link.IsOpen && link.TrySend(FrameCodec.Encode(frame) with { Decoded = frame }, now);
 
     /// <summary>The same for the peer's own actor, which sends one broadcast to many.</summary>
-    /// <returns>The link; null when there is none, or it has closed.</returns>
-    public ILink? Send(in PeerId to, Frame frame, Instant now) =>
-        _links.TryGetValue(to, out var link) && link.TrySend(Encode(frame), now) ? link : null;
+    public bool Send(in PeerId to, Frame frame, Instant now) =>
+        _links.TryGetValue(to, out var link) && link.TrySend(Encode(frame), now);
 
     /// <summary>Takes up a link of the transport. It may have closed already: then the news of that follows, and is to be heard.</summary>
     /// <returns>True when no link to this peer was known before.</returns>

@@ -16,14 +16,14 @@ internal static class LinkLoad
     public static bool IsPayload(in EncodedFrame frame) =>
         frame.Head.Length > KindAt && frame.Head.Span[KindAt] == (byte)FrameKind.Broadcast;
 
-    /// <summary>Whether a broadcast frame is so long that others should not wait for it.</summary>
-    public static bool IsLarge(in EncodedFrame frame) => frame.Length > LargeBytes;
+    /// <summary>Whether a broadcast frame is so long that others should not wait for it. Packs keep their order.</summary>
+    public static bool IsLarge(in EncodedFrame frame) => frame.Length > LargeBytes && frame.Envelope?.IsPack != true;
 
     /// <summary>Tells an observer that a payload frame which was reported as sent never will be.</summary>
     public static void ReportLost(this IPeerObserver? observer, in EncodedFrame payload)
     {
         if (observer is not null && FrameCodec.TryDecode(payload, int.MaxValue, out var frame) == FrameError.None && frame is BroadcastFrame lost)
-            observer.PayloadLost(lost.Header.Id);
+            observer.ReportLost(lost);
     }
 
     /// <summary>Whether one more frame is too much. An empty queue takes any frame.</summary>

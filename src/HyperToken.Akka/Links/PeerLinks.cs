@@ -19,26 +19,19 @@ namespace HyperToken.Links;
 /// <param name="output">Hears of links that open or close, and of frames that could not be sent.</param>
 internal sealed class PeerLinks(PeerBlueprint blueprint, LinkBook book, InProcessEndpoint self, IActorRef transport, IPeerOutput output)
 {
-    /// <summary>The links in use.</summary>
-    public LinkBook Book => book;
-
     /// <summary>Whether the peer has left: it opens no more links.</summary>
     public bool HasLeft { get; set; }
 
     /// <summary>Sends a frame, over a new link if there is none.</summary>
-    /// <returns>The link, if there was one already.</returns>
-    public ILink? Send(Contact to, Frame frame, Instant now)
+    public void Send(Contact to, Frame frame, Instant now)
     {
-        var link = book.Send(to.Id, frame, now);
-        if (link is not null)
-            return link;
+        if (book.Send(to.Id, frame, now))
+            return;
 
         if (IsDirect(to))
             Open(to, frame, now);
         else
             transport.Tell(new TransportActor.SendOverNewLink(to, frame));
-
-        return null;
     }
 
     /// <summary>Does what a signal to the links asks for.</summary>

@@ -2,6 +2,7 @@ using Akka.Actor;
 using HyperToken.Configuration;
 using HyperToken.Links.Channels;
 using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast.Packs;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
@@ -22,6 +23,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     private readonly InProcessEndpoint _self;
     private readonly int _maxFrameBytes;
     private readonly PeerId? _proven;
+    private readonly AckDelay? _ackDelay;
     private IActorRef _actor = ActorRefs.Nobody;
     private Contact? _remote;
     private Contact _said;
@@ -29,6 +31,8 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     private int _closed;
     private volatile bool _isEnded;
     private volatile bool _isFaulty;
+    private volatile bool _takesPacks;
+    private Action? _onRoom;
 
     /// <param name="channel">The stream. The link owns it from now on.</param>
     /// <param name="self">The peer on this side.</param>
@@ -50,7 +54,8 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         _remote = dialled;
         IsDialled = dialled is not null;
         _said = self.Contact;
-        _queue.Add(FrameCodec.Encode(new HelloFrame(_said)));
+        _ackDelay = channel.IsTrusted ? new AckDelay(WakeWriter, TimeProvider.System) : null;
+        _queue.Add(FrameCodec.Encode(new HelloFrame(_said) { Abilities = LinkAbilities.Packs }));
     }
 
     /// <summary>Whether this side has dialled.</summary>
@@ -72,6 +77,8 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
 
     public bool IsFaulty => _isFaulty;
 
+    public bool IsTrusted => _channel.IsTrusted;
+
     public Instant LastUsed => new(Volatile.Read(ref _lastUsed));
 
     /// <summary>Ends when the last byte has been written.</summary>
@@ -91,6 +98,9 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         Used(now);
         switch (_queue.Add(frame))
         {
+            case (LinkQueue.Offer.Wake or LinkQueue.Offer.Queued) and var offer when _ackDelay is not null && frame.Decoded is AckFrame { MayWait: true }:
+                _ackDelay.Queued(isFirst: offer == LinkQueue.Offer.Wake, now);
+                return true;
             case LinkQueue.Offer.Wake:
                 WakeWriter();
                 return true;
@@ -101,6 +111,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
             case LinkQueue.Offer.Closed:
                 return false;
             default:
+                _ackDelay?.Release();
                 return true;
         }
     }
@@ -119,7 +130,15 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
             Volatile.Write(ref _remote, contact);
     }
 
-    public bool HasRoom() => !IsOpen || _queue.HasRoom();
+    public bool HasRoom(Action onRoom)
+    {
+        if (_queue.HasRoom())
+            return true;
+
+        // Ask again, because the link may have made room or closed before it knew whom to tell.
+        Interlocked.Exchange(ref _onRoom, onRoom);
+        return !IsOpen || _queue.HasRoom();
+    }
 
     public void Used(Instant now) => Volatile.Write(ref _lastUsed, now.Micros);
 
@@ -160,6 +179,8 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
 
             if (_queue.Complete(reason))
                 WakeWriter();
+
+            ReportRoom();
         }
 
         _actor.Tell(new LinkActor.Closed(reason), ActorRefs.NoSender);
@@ -187,6 +208,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         _writer.Abort();
         _reader.Abort();
         _credit.Abort();
+        ReportRoom();
     }
 
     /// <summary>Ends the link for good and lets go of its stream.</summary>
@@ -194,6 +216,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     {
         Abort();
         _isEnded = true;
+        _ackDelay?.Dispose();
         _channel.Finish();
         _self.Detach(this);
     }
@@ -211,41 +234,68 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         {
             var batch = _queue.Take();
             if (batch.MakesRoom)
-                _self.Peer.Tell(LinkHasRoom.Instance, ActorRefs.NoSender);
+                ReportRoom();
 
+            var frames = _takesPacks ? batch.Frames : [.. batch.Frames.SelectMany(Unpack)];
             var before = _writer.Frames;
-            if (!await _writer.WriteAsync(batch.Frames, batch.LastWord).ConfigureAwait(false))
+            if (!await _writer.WriteAsync(frames, batch.LastWord).ConfigureAwait(false))
             {
-                _queue.Lost(batch.Frames, (int)(_writer.Frames - before));
+                _queue.Lost(frames, (int)(_writer.Frames - before));
                 return;
             }
         }
         while (_queue.StaysAwake());
     }
 
+    private void ReportRoom() => Interlocked.Exchange(ref _onRoom, null)?.Invoke();
+
+    /// <summary>For a peer that knows no packs, or whose hello has not arrived yet.</summary>
+    private static IEnumerable<EncodedFrame> Unpack(EncodedFrame bytes) =>
+        bytes.Envelope?.IsPack == true && FrameCodec.TryDecode(bytes, int.MaxValue, out var frame) == FrameError.None && frame is BroadcastFrame pack
+            ? Pack.Unpack(pack).Select(FrameCodec.Encode)
+            : [bytes];
+
+    /// <summary>Reads frames, and hands those that it has to the peer whenever it would have to wait.</summary>
     private async Task<StreamEnd> ReadAsync()
     {
+        var frames = new List<EncodedFrame>();
         try
         {
             var first = await _reader.NextAsync().ConfigureAwait(false);
-            var end = first.End ?? Greet(first.Frame);
-            while (end is null)
+            if ((first.End ?? Greet(first.Frame)) is { } refused)
+                return refused;
+
+            while (true)
             {
-                var next = await _reader.NextAsync().ConfigureAwait(false);
-                end = next.End;
-                if (end is not null)
-                    break;
+                var reading = _reader.NextAsync();
+                if (!reading.IsCompleted)
+                    HandOver(frames);
 
-                await _credit.TakeAsync(next.Frame.Length).ConfigureAwait(false);
-                _self.Peer.Tell(new PeerActor.FrameArrived(this, next.Frame), ActorRefs.NoSender);
+                var next = await reading.ConfigureAwait(false);
+                if (next.End is { } end)
+                    return end;
+
+                var credit = _credit.TakeAsync(next.Frame.Length);
+                if (!credit.IsCompleted)
+                    HandOver(frames);
+
+                await credit.ConfigureAwait(false);
+                frames.Add(next.Frame);
             }
-
-            return end;
         }
         finally
         {
+            HandOver(frames);
             _reader.Complete();
         }
+    }
+
+    private void HandOver(List<EncodedFrame> frames)
+    {
+        if (frames.Count > 0)
+            _self.Peer.Tell(new PeerActor.FramesArrived(this, [.. frames]), ActorRefs.NoSender);
+
+        frames.Clear();
     }
 
     private StreamEnd? Greet(in EncodedFrame first)
@@ -261,6 +311,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         if (_proven is not null && !hello.Contact.Verify())
             return StreamEnd.Faulty(FrameError.Forged);
 
+        _takesPacks = hello.Abilities.HasFlag(LinkAbilities.Packs);
         Volatile.Write(ref _remote, hello.Contact);
         _actor.Tell(LinkActor.Greeted.Instance, ActorRefs.NoSender);
         return null;

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using HyperToken.Overlay;
+using HyperToken.Publishing;
 
 namespace HyperToken.Peers;
 
@@ -30,7 +31,7 @@ internal sealed class Departure
     /// <summary>Whether it is time; once only.</summary>
     public bool IsDue(Instant now, [NotNullWhen(true)] out IActorRef? caller)
     {
-        caller = _caller is not null && (_publisher.IsSettled || now >= NextDeadline) ? _caller : null;
+        caller = _caller is not null && !_publisher.IsFlowing && (_publisher.IsSettled || now >= NextDeadline) ? _caller : null;
         if (caller is null)
             return false;
 

@@ -1,10 +1,11 @@
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Peers;
 
 /// <summary>
 /// Sees what a peer does as it does it: for measuring, never for deciding. Called on the peer's actor, so it must be quick and
-/// must not block; calls for different peers come at the same time.
+/// must not block; calls for different peers come at the same time. A frame with several messages is reported once for each.
 /// </summary>
 public interface IPeerObserver
 {
@@ -21,4 +22,29 @@ public interface IPeerObserver
 
     /// <summary>A broadcast frame that was reported as sent could not be: nobody was there.</summary>
     void PayloadLost(MessageId id);
+}
+
+/// <summary>Reports frames to an observer, message by message.</summary>
+internal static class ObserverReports
+{
+    public static void ReportSent(this IPeerObserver observer, BroadcastFrame frame)
+    {
+        foreach (var id in IdsIn(frame))
+            observer.PayloadSent(id);
+    }
+
+    public static void ReportReceived(this IPeerObserver observer, BroadcastFrame frame, bool isDuplicate)
+    {
+        foreach (var id in IdsIn(frame))
+            observer.PayloadReceived(id, isDuplicate);
+    }
+
+    public static void ReportLost(this IPeerObserver observer, BroadcastFrame frame)
+    {
+        foreach (var id in IdsIn(frame))
+            observer.PayloadLost(id);
+    }
+
+    private static MessageId[] IdsIn(BroadcastFrame frame) =>
+        frame.Envelope.IsPack && frame.Envelope.TryOpenAll(out var messages) ? Array.ConvertAll(messages, message => message.Id) : [frame.Header.Id];
 }

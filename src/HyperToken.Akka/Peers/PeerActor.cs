@@ -10,6 +10,7 @@ using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Wire;
+using HyperToken.Publishing;
 using HyperToken.Storage;
 
 namespace HyperToken.Peers;
@@ -20,6 +21,7 @@ namespace HyperToken.Peers;
 /// </summary>
 internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
 {
+    private const string HasLeft = "The peer has left its network, so nobody would get the message.";
     private const int MaxChildRestarts = 10;
     private static readonly TimeSpan ChildRestartWindow = TimeSpan.FromSeconds(10);
 
@@ -27,7 +29,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     private readonly PeerBlueprint _blueprint;
     private readonly PeerComponent _peer;
     private readonly RejoinContacts _rejoin;
-    private readonly FanOut _fanOut = new();
+    private readonly LinkBook _book = new();
     private readonly LookupActors _lookups = new();
     private readonly Dictionary<FrameError, long> _frameErrors = [];
     private readonly Queue<PeerSignal> _signals = [];
@@ -63,7 +65,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         memory.Self = _peer.Self;
         _peer.RestoreClaims(memory.Claims, blueprint.Clock.Now);
         memory.Claims = [];
-        _publisher = new Publisher(_peer, _fanOut, memory.Companions, blueprint.Settings.Publish);
+        _publisher = new Publisher(blueprint, _peer, _book, Self, this, _log);
         _departure = new Departure(_publisher);
         _application = new PeerApplication(_peer, _publisher, blueprint.Memory);
     }
@@ -74,12 +76,10 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
 
     public void Send(Contact to, Frame frame)
     {
-        var payload = frame as BroadcastFrame;
-        if (payload is not null)
-            _blueprint.Observer?.PayloadSent(payload.Header.Id);
+        if (frame is BroadcastFrame payload)
+            _blueprint.Observer?.ReportSent(payload);
 
-        if (_links.Send(to, frame, _now) is { } link && payload is not null)
-            _fanOut.Note(payload.Header.Id, link);
+        _links.Send(to, frame, _now);
     }
 
     public void Signal(PeerSignal signal)
@@ -109,10 +109,9 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         _timer = new DeadlineTimer(Timers, _blueprint.Clock);
         _endpoint = _blueprint.Network.Listen(_peer.Self, Self, _blueprint.Observer);
         _endpoint.SelfChanged(_peer.Self);
-        var book = new LinkBook();
-        _table = Context.Watch(Context.ActorOf(PropsOf<RoutingTableActor>(_blueprint, book), "routing-table"));
+        _table = Context.Watch(Context.ActorOf(PropsOf<RoutingTableActor>(_blueprint, _book), "routing-table"));
         _transport = Context.Watch(Context.ActorOf(PropsOf<TransportActor>(_blueprint, _endpoint), "transport"));
-        _links = new PeerLinks(_blueprint, book, _endpoint, _transport, this);
+        _links = new PeerLinks(_blueprint, _book, _endpoint, _transport, this);
     }
 
     /// <summary>A restart keeps the id; the end gives it back.</summary>
@@ -121,6 +120,9 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         if (_isRestarting)
             return;
 
+        var reason = $"Peer {_blueprint.Self.Id.ShortId} has stopped.";
+        _blueprint.Memory.Publications.Close(reason);
+        _publisher.Stop(new PeerUnavailableException(reason));
         _application.Stop();
         _blueprint.Network.Release(_blueprint.Self.Id);
         _blueprint.Memory.Stop();
@@ -130,6 +132,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     {
         _isRestarting = true;
         _blueprint.Memory.Claims = _peer.KeptClaims;
+        _blueprint.Memory.Subscribers.Flush();
         _application.FailAll(reason);
         _departure.Fail(PeerApplication.Failure(reason));
         if (_blueprint.Network.TryFind(_blueprint.Self.Id, out var self))
@@ -143,7 +146,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     {
         base.PostRestart(reason);
         var memory = _blueprint.Memory;
-        foreach (var subscriber in memory.Subscribers)
+        foreach (var subscriber in memory.Subscribers.Actors)
             Context.Watch(subscriber);
 
         _now = _blueprint.Clock.Now;
@@ -161,7 +164,24 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         switch (message)
         {
             case FrameArrived arrived:
-                Receive(arrived);
+                Receive(arrived.Link, arrived.Bytes);
+                break;
+            case FramesArrived arrived:
+                foreach (var bytes in arrived.Frames)
+                {
+                    Receive(arrived.Link, bytes);
+                    PassOnSignals();
+                }
+
+                break;
+            case PublishQueue.Filled:
+                _publisher.QueueFilled();
+                break;
+            case PackStream.Notice notice:
+                _publisher.Handle(notice);
+                break;
+            case SendAgain again:
+                _links.Send(again.To, again.Frame, _now);
                 break;
             case FrameRefused refused:
                 Refuse(refused.Link, refused.Error);
@@ -199,28 +219,22 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
                 if (_lookups.ResultOfCrashed(stopped) is { } crashed)
                     Signal(crashed);
 
-                _application.Remove(stopped);
+                _blueprint.Memory.Subscribers.Remove(stopped);
                 break;
-            case PeerRequests.Broadcast or PeerRequests.Send when _links.HasLeft:
-                Sender.Tell(HasLeft());
+            case PeerRequests.Send when _links.HasLeft:
+                Sender.Tell(new Status.Failure(new PeerUnavailableException(HasLeft)));
                 break;
             case PeerRequests.Leave leave:
                 _departure.Request(Sender, _now + leave.Wait);
                 break;
-            case PeerRequests.HoldBroadcasts hold:
-                _publisher.IsHeld = hold.IsHeld;
-                break;
-            case LinkHasRoom:
-                // What waited for room goes on below, as it does after every message that may have made some.
-                break;
             case PeerRequests.Subscribe subscribe:
                 Context.Watch(subscribe.Subscriber);
-                _application.Add(subscribe);
+                _blueprint.Memory.Subscribers.Add(subscribe.Subscriber, subscribe.Interest);
                 Sender.Tell(PeerRequests.Done.Instance);
                 break;
             case PeerRequests.Unsubscribe unsubscribe:
                 Context.Unwatch(unsubscribe.Subscriber);
-                _application.Remove(unsubscribe.Subscriber);
+                _blueprint.Memory.Subscribers.Remove(unsubscribe.Subscriber);
                 Sender.Tell(PeerRequests.Done.Instance);
                 break;
             default:
@@ -231,9 +245,9 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
                 break;
         }
 
-        if (_publisher.Waiting > 0)
-            _publisher.Continue(_now, this);
-
+        PassOnSignals();
+        _blueprint.Memory.Subscribers.Flush();
+        _publisher.Continue(_now);
         PassOnSignals();
         if (_departure.IsDue(_now, out var leaver))
             Leave(leaver);
@@ -245,11 +259,10 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     {
         _peer.Leave(_now, this);
         _links.HasLeft = true;
-        _publisher.FailAll(HasLeft());
+        _blueprint.Memory.Publications.Close(HasLeft);
+        _publisher.Stop(new PeerUnavailableException(HasLeft));
         _transport.Tell(new TransportActor.Drain(caller));
     }
-
-    private static Status.Failure HasLeft() => new(new PeerUnavailableException("The peer has left its network, so nobody would get the message."));
 
     /// <summary>By type and arguments: an expression would be interpreted anew for every lookup.</summary>
     private static Props PropsOf<TActor>(params object[] arguments)
@@ -267,19 +280,18 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
 
     private void TellRoleOfLinks()
     {
-        foreach (var contact in _links.Book.Remotes)
+        foreach (var contact in _book.Remotes)
             _role.Tell(new SignalMessage(new LinkOpened(contact)));
     }
 
-    private void Receive(FrameArrived arrived)
+    private void Receive(ILink link, in EncodedFrame bytes)
     {
-        var link = arrived.Link;
-        link.Taken(arrived.Bytes, _now);
+        link.Taken(bytes, _now);
         if (link.IsFaulty)
             return;
 
         _links.AdoptIfNeeded(link, _now);
-        var error = FrameCodec.TryDecode(arrived.Bytes, _blueprint.Settings.MaxFrameBytes, out var frame);
+        var error = FrameCodec.TryDecode(bytes, _blueprint.Settings.MaxFrameBytes, out var frame);
         if (ContactIn(frame) is { } contact)
         {
             if (link.Remote.Follow(contact) is { } remote)
@@ -288,12 +300,12 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
                 error = contact.Id == link.Remote.Id ? FrameError.Forged : FrameError.Malformed;
         }
 
-        if (error == FrameError.None && _peer.Receive(link.Remote, frame!, _now, this) is var verdict)
+        if (error == FrameError.None && _peer.Receive(link.Remote, frame!, link.IsTrusted, _now, this) is var verdict)
         {
             if (verdict is FrameVerdict.Malformed or FrameVerdict.Forged)
                 error = verdict == FrameVerdict.Forged ? FrameError.Forged : FrameError.Malformed;
             else if (frame is BroadcastFrame broadcast)
-                _blueprint.Observer?.PayloadReceived(broadcast.Header.Id, verdict == FrameVerdict.DuplicatePayload);
+                _blueprint.Observer?.ReportReceived(broadcast, verdict == FrameVerdict.DuplicatePayload);
         }
 
         if (error != FrameError.None)
@@ -318,7 +330,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     {
         while (_signals.TryDequeue(out var signal))
         {
-            if (signal is LinkClosed closed && !_links.Book.Forget(closed.Contact.Id))
+            if (signal is LinkClosed closed && !_book.Forget(closed.Contact.Id))
                 continue;
             if (signal is LookupCompleted completed)
                 _lookups.Remove(completed.Number);
@@ -364,7 +376,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
                 _endpoint.SelfChanged(changed.Self);
                 break;
             case SendFailed { Frame: BroadcastFrame lost }:
-                _blueprint.Observer?.PayloadLost(lost.Header.Id);
+                _blueprint.Observer?.ReportLost(lost);
                 break;
         }
 
@@ -398,7 +410,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     private void TellLookups(PeerSignal signal)
     {
         if (signal is LookupRequested request)
-            _lookups.Add(request, Context.Watch(Context.ActorOf(PropsOf<KademliaLookupActor>(_blueprint, request, _links.Book, _table), $"lookup-{request.Number}")));
+            _lookups.Add(request, Context.Watch(Context.ActorOf(PropsOf<KademliaLookupActor>(_blueprint, request, _book, _table), $"lookup-{request.Number}")));
         else if (!_lookups.TryTell(signal))
             _peer.CountUnmatchedReply();
     }
@@ -411,9 +423,9 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         new Dictionary<FrameError, long>(_frameErrors),
         _lookups.Count,
         _peer.Neighbours.Role is null ? NetworkSize.Estimate(_peer.Neighbours.Table) : _blueprint.Memory.Figures?.EstimatedPeers ?? 0,
-        _links.Book.Total(),
-        _links.Book.Report(),
-        _publisher.Waiting,
+        _book.Total(),
+        _book.Report(),
+        _blueprint.Memory.Publications.Count,
         _peer.Strategy,
         _peer.Neighbours.Role is { } role ? new RoleReport(role, _blueprint.Memory.Figures?.Score ?? 0) : null)
     {
@@ -423,6 +435,12 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
 
     /// <summary>Bytes that came over a link.</summary>
     internal sealed record FrameArrived(ILink Link, EncodedFrame Bytes) : INoSerializationVerificationNeeded;
+
+    /// <summary>The frames that one read of a byte stream has brought.</summary>
+    internal sealed record FramesArrived(ILink Link, EncodedFrame[] Frames) : INoSerializationVerificationNeeded;
+
+    /// <summary>The stream of packs found the link for a frame closed.</summary>
+    internal sealed record SendAgain(Contact To, Frame Frame) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
     /// <summary>What came over a byte stream is no frame, or not the one that has to come first.</summary>
     internal sealed record FrameRefused(ILink Link, FrameError Error) : INoSerializationVerificationNeeded;

@@ -2,14 +2,12 @@ using Akka.Actor;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Relaying;
-using HyperToken.Overlay.Status;
-using HyperToken.Overlay.Topics;
 using HyperToken.Peers.Arriving;
+using HyperToken.Publishing;
 
 namespace HyperToken.Peers;
 
-/// <summary>The application as its peer's actor sees it: what it asks, who waits for which answer, who subscribed.</summary>
+/// <summary>The application as its peer's actor sees it: what it asks, and who waits for which answer.</summary>
 internal sealed class PeerApplication
 {
     private readonly PeerComponent _peer;
@@ -29,19 +27,6 @@ internal sealed class PeerApplication
         _peer = peer;
         _publisher = publisher;
         _memory = memory;
-    }
-
-    public void Add(PeerRequests.Subscribe subscribe)
-    {
-        _memory.Subscribers.Add(subscribe.Subscriber);
-        if (subscribe.IsCompanion)
-            _memory.Companions.Add(subscribe.Subscriber);
-    }
-
-    public void Remove(IActorRef subscriber)
-    {
-        _memory.Subscribers.Remove(subscriber);
-        _memory.Companions.Remove(subscriber);
     }
 
     /// <summary>Passes a request to the peer and answers it, now or when its outcome is known; false when it is no request.</summary>
@@ -77,16 +62,13 @@ internal sealed class PeerApplication
             output.Signal(new SettleTable(SettlePurpose.Report));
     }
 
-    /// <summary>Hands a message to those it is for, if there are any: its id is a hash that nobody else needs.</summary>
     public void Deliver(EnvelopeBody body, int hops)
     {
         _arriving.Complete(body);
-        var subscribers = SubscribersTo(body.Type, body.ClientId);
-        if (subscribers.Count > 0)
-            Tell(subscribers, new MessageReceived(body.Id, body, hops));
+        _memory.Subscribers.Deliver(body, hops);
     }
 
-    public void Publish(IPeerEvent happened) => Tell(_memory.Subscribers, happened);
+    public void Publish(IPeerEvent happened) => _memory.Subscribers.Tell(happened);
 
     public void Handle(PeerSignal signal)
     {
@@ -111,7 +93,8 @@ internal sealed class PeerApplication
                 _publisher.Answer(reach);
                 break;
             case PartReceived part:
-                _arriving.Add(part, SubscribersTo(part.Type));
+                _memory.Subscribers.Flush();
+                _arriving.Add(part, _memory.Subscribers.To(part.Type));
                 break;
             case PartsGivenUp givenUp:
                 _arriving.GiveUp(givenUp.Id);
@@ -153,7 +136,7 @@ internal sealed class PeerApplication
         foreach (var caller in _lookups.Values.Concat(_locates.Values).Concat(_claims.Values).Concat(_sends.Values).Concat(_joins).Concat(_maintenance).Concat(_reports))
             caller.Tell(Failure(reason));
 
-        _publisher.FailAll(Failure(reason));
+        _publisher.Stop(Failure(reason).Cause);
         _arriving.FailAll($"The peer crashed: {reason.Message}");
         _lookups.Clear();
         _locates.Clear();
@@ -175,8 +158,8 @@ internal sealed class PeerApplication
     {
         switch (request)
         {
-            case PeerRequests.Broadcast broadcast:
-                _publisher.Request(broadcast, caller, now, output);
+            case PeerRequests.SendPack:
+                _peer.SendPack(now, output);
                 return true;
             case PeerRequests.Send send:
                 _sends[_peer.Send(send.Target, send.Type, send.Payload, now, output, send.ClientId)] = caller;
@@ -222,18 +205,6 @@ internal sealed class PeerApplication
             default:
                 return false;
         }
-    }
-
-    /// <summary>Relays, topics, status and claims have messages of their own, which would mean nothing to the application.</summary>
-    private HashSet<IActorRef> SubscribersTo(string type, string? clientId = null) =>
-        type is TopicMessage.MessageType or StatusQuestion.MessageType or ClaimConflict.MessageType || (type == RelayComponent.MessageType && clientId is null)
-            ? _memory.Companions
-            : _memory.Subscribers;
-
-    private static void Tell(HashSet<IActorRef> subscribers, IPeerEvent happened)
-    {
-        foreach (var subscriber in subscribers)
-            subscriber.Tell(happened);
     }
 
     private static void Answer(List<IActorRef> callers, object answer)

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Streams;
 using HyperToken.Configuration;
 using HyperToken.Links;
 using HyperToken.Overlay.Identity;
@@ -15,6 +16,7 @@ internal sealed record PeerBlueprint(
     IPeerObserver? Observer,
     InProcessNetwork Network,
     PeerClock Clock,
+    IMaterializer Materializer,
     PeerMemory Memory)
 {
     /// <summary>Keeps the peer's claims over a restart of the process; null if nothing does.</summary>

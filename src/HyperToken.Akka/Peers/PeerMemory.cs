@@ -1,4 +1,3 @@
-using Akka.Actor;
 using HyperToken.Configuration;
 using HyperToken.Links.Sockets;
 using HyperToken.Overlay;
@@ -9,6 +8,7 @@ using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Supernode;
+using HyperToken.Publishing;
 
 namespace HyperToken.Peers;
 
@@ -37,6 +37,7 @@ internal sealed class PeerMemory
         _table = NeighbourSnapshot.Empty(self.Id, settings.Peer.Kademlia.K);
         Seen = new SeenCache(settings.Peer.Broadcast.SeenWindow, settings.Peer.Broadcast.SeenCapacity);
         Messages = new MessageMemory(settings.Peer.Broadcast.Repair);
+        Publications = new PublishQueue(settings.Publish);
     }
 
     /// <summary>For what has to grow over restarts of the process: microseconds, so that it does not get there by counting.</summary>
@@ -104,10 +105,10 @@ internal sealed class PeerMemory
     public IReadOnlyCollection<Claim> Claims { get; set; } = [];
 
     /// <summary>Who is told of events. For the peer's actor alone.</summary>
-    public HashSet<IActorRef> Subscribers { get; } = [];
+    public Subscribers Subscribers { get; } = new();
 
-    /// <summary>Those of the subscribers that belong to the peer, such as its relay. They also hear what is not for the application. For the peer's actor alone.</summary>
-    public HashSet<IActorRef> Companions { get; } = [];
+    /// <summary>The messages that wait to be broadcast.</summary>
+    public PublishQueue Publications { get; }
 
     /// <summary>Cancelled once the peer has stopped for good: nobody has to wait for its answers any more.</summary>
     public CancellationToken Stopped => _stopped.Token;

@@ -25,20 +25,10 @@ internal static class PeerRequests
         public static readonly Maintain Instance = new();
     }
 
-    /// <summary>Answered with <see cref="BroadcastReceipt"/>; with a limit for its reach, with <see cref="Overlay.Peer.ReachKnown"/>.</summary>
-    internal sealed record Broadcast(string Type, ReadOnlyMemory<byte> Payload, TimeSpan? ReachLimit = null) : INoSerializationVerificationNeeded
+    /// <summary>Gives the open pack to the links now. Not answered.</summary>
+    internal sealed record SendPack : IDeadLetterSuppression, INoSerializationVerificationNeeded
     {
-        /// <summary>The relay's client it comes from; null: the peer itself.</summary>
-        public string? ClientId { get; init; }
-
-        /// <summary>Whether it comes from the peer's relay. Then it waits as long as it takes, because the relay's clients wait with it.</summary>
-        public bool IsOfRelay { get; init; }
-
-        /// <summary>An actor, and the message that it gets once the broadcast is published, in order with the broadcasts that arrive from others.</summary>
-        public (IActorRef Actor, object Message)? Published { get; init; }
-
-        /// <summary>Hears how much of the message other peers have taken over; null if nobody wants to know.</summary>
-        public ProgressReports? Progress { get; init; }
+        public static readonly SendPack Instance = new();
     }
 
     /// <summary>Answered with <see cref="RecentBroadcasts"/>.</summary>
@@ -74,8 +64,8 @@ internal static class PeerRequests
         public static readonly Inspect Instance = new();
     }
 
-    /// <summary>Answered with <see cref="Done"/> once in force. A companion, such as a relay, also hears what is not for the application.</summary>
-    internal sealed record Subscribe(IActorRef Subscriber, bool IsCompanion = false) : INoSerializationVerificationNeeded;
+    /// <summary>Answered with <see cref="Done"/> once in force.</summary>
+    internal sealed record Subscribe(IActorRef Subscriber, Interest Interest = default) : INoSerializationVerificationNeeded;
 
     /// <summary>Answered with <see cref="Done"/> once in force.</summary>
     internal sealed record Unsubscribe(IActorRef Subscriber) : INoSerializationVerificationNeeded;
@@ -83,9 +73,6 @@ internal static class PeerRequests
     /// <summary>Says goodbye to every link, once the own last messages are acknowledged; answered with <see cref="Done"/> when that has been sent. Stopping is for the caller.</summary>
     /// <param name="Wait">The longest wait for the acknowledgements.</param>
     internal sealed record Leave(TimeSpan Wait) : INoSerializationVerificationNeeded;
-
-    /// <summary>Has broadcasts wait, or lets them go on. Not answered.</summary>
-    internal sealed record HoldBroadcasts(bool IsHeld) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
     /// <summary>A request is in force.</summary>
     internal sealed record Done : INoSerializationVerificationNeeded

@@ -20,18 +20,27 @@ internal sealed class SubscriberActor : UntypedActor
 
     protected override void OnReceive(object message)
     {
-        if (message is Terminated)
+        switch (message)
         {
-            Context.Stop(Self);
-            return;
-        }
+            case MessagesReceived batch:
+                foreach (var (body, hops) in batch.Messages)
+                    Call(new MessageReceived(body.Id, body, hops));
 
-        if (message is not IPeerEvent happened)
-        {
-            Unhandled(message);
-            return;
+                break;
+            case IPeerEvent happened:
+                Call(happened);
+                break;
+            case Terminated:
+                Context.Stop(Self);
+                break;
+            default:
+                Unhandled(message);
+                break;
         }
+    }
 
+    private void Call(IPeerEvent happened)
+    {
         var context = SynchronizationContext.Current;
         SynchronizationContext.SetSynchronizationContext(HandlerContext.Instance);
         try

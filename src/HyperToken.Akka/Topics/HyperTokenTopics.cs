@@ -3,6 +3,7 @@ using HyperToken.Links.Sockets;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Topics;
 using HyperToken.Peers;
+using HyperToken.Publishing;
 using Serialization = Akka.Serialization.Serialization;
 
 namespace HyperToken.Topics;
@@ -40,6 +41,8 @@ public sealed class HyperTokenTopics
     /// <summary>Delivers the objects.</summary>
     internal IActorRef Actor => _actor;
 
+    internal HyperTokenPeer Peer => _peer;
+
     /// <summary>Starts the topics of a peer. They stop when the peer stops.</summary>
     /// <param name="peer">The peer that connects this node to the others.</param>
     /// <exception cref="InvalidOperationException">Strangers could join the peer's network, and have it create objects.</exception>
@@ -51,7 +54,7 @@ public sealed class HyperTokenTopics
 
         var counters = new TopicCounters();
         var props = Props.Create<TopicActor>(peer.Actor, new PeerClock(), new TopicSubscriptions(), counters, peer.Settings.Peer.Broadcast.CatchUp).WithDeploy(Deploy.Local);
-        return new HyperTokenTopics(peer, await peer.StartCompanionAsync(props, "topics").ConfigureAwait(false), counters);
+        return new HyperTokenTopics(peer, await peer.StartCompanionAsync(props, "topics", new Interest(TakesBatches: true)).ConfigureAwait(false), counters);
     }
 
     /// <summary>Has an actor get every object that is published to a topic from now on, by this node or another. It ends when the actor stops.</summary>
@@ -103,7 +106,7 @@ public sealed class HyperTokenTopics
         }
     }
 
-    /// <summary>Publishes an object. The task ends when the links have taken it; it waits while most of them are full.</summary>
+    /// <summary>Publishes an object. The task ends when it is on its way; it waits while most links are full.</summary>
     /// <param name="topic">The topic.</param>
     /// <param name="message">The object.</param>
     /// <param name="sender">The sender that subscribers see; by default the actor that calls this, as with <c>Tell</c>.</param>
@@ -113,7 +116,10 @@ public sealed class HyperTokenTopics
     public Task PublishAsync(string topic, object message, IActorRef? sender = null)
     {
         sender ??= ActorCell.GetCurrentSelfOrNoSender();
-        return _peer.PublishAsync(TopicMessage.MessageType, Write(topic, message, sender), (_actor, new TopicActor.Published(topic, message, sender)));
+        return _peer.PublishAsync(new PlainPublication(TopicMessage.MessageType, Write(topic, message, sender))
+        {
+            Echo = (_actor, new TopicActor.Published(topic, message, sender)),
+        });
     }
 
     /// <summary>Publishes an object, and counts the nodes that have it.</summary>

@@ -64,17 +64,12 @@ internal sealed class TopicActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case MessageReceived { Body: { Target: null } body }:
-                if (_subscriptions.Have(TopicDelivery.AtOnce) && TopicMessage.TryRead(body) is { } arrived)
-                    Deliver(arrived, TopicDelivery.AtOnce);
-
-                _inbox.Hear(body, _clock.Now, _deliverInOrder);
-                _timer.Arm(_inbox.NextDeadline);
+            case MessagesReceived batch:
+                Hear(batch);
                 break;
             case Published published:
-                foreach (var delivery in Enum.GetValues<TopicDelivery>())
-                    Tell(published.Message, _subscriptions.Of(published.Topic, delivery), published.Sender);
-
+                Tell(published.Message, _subscriptions.Of(published.Topic, TopicDelivery.InOrder), published.Sender);
+                Tell(published.Message, _subscriptions.Of(published.Topic, TopicDelivery.AtOnce), published.Sender);
                 break;
             case Subscribe { WithRecent: true } subscribe:
                 _subscriptions.AddLate(subscribe);
@@ -113,6 +108,22 @@ internal sealed class TopicActor : UntypedActor, IWithTimers
                 Unhandled(message);
                 break;
         }
+    }
+
+    private void Hear(MessagesReceived batch)
+    {
+        var (now, isWantedAtOnce) = (_clock.Now, _subscriptions.Have(TopicDelivery.AtOnce));
+        foreach (var (body, _) in batch.Messages)
+        {
+            if (body.Target is not null)
+                continue;
+            if (isWantedAtOnce && TopicMessage.TryRead(body) is { } arrived)
+                Deliver(arrived, TopicDelivery.AtOnce);
+
+            _inbox.Hear(body, now, _deliverInOrder);
+        }
+
+        _timer.Arm(_inbox.NextDeadline);
     }
 
     private void Deliver(TopicMessage message, TopicDelivery delivery)

@@ -1,5 +1,6 @@
 using HyperToken.Overlay.Broadcast.Chunks;
 using HyperToken.Overlay.Broadcast.Leaves;
+using HyperToken.Overlay.Broadcast.Packs;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Broadcast.Tree;
@@ -15,7 +16,7 @@ namespace HyperToken.Overlay.Broadcast;
 /// Publishes, receives and forwards broadcasts. The hop header of each frame names its plan, and every peer follows that plan
 /// whatever its own strategy. So peers with different strategies work together.
 /// </summary>
-public sealed class BroadcastRouter
+public sealed partial class BroadcastRouter
 {
     private static readonly NaivePlan Naive = new();
     private readonly BroadcastSettings _settings;
@@ -66,105 +67,53 @@ public sealed class BroadcastRouter
     /// <summary>Tree plan: the number of regions, over all messages, that nobody has acknowledged yet.</summary>
     public int OpenRegions => _tree.OpenRegions + _uplink.Count;
 
-    /// <summary>Tree plan: the number of this peer's own messages that are not fully acknowledged.</summary>
-    public int OwnUnacknowledged => _tree.Own.Unacknowledged + _uplink.Count + _large.Own.Unfinished;
-
-    /// <summary>
-    /// Tree plan: whether so many own messages are under way that the next one should wait. The limit follows how long acknowledgements
-    /// take.
-    /// </summary>
-    public bool IsWindowFull => _tree.Own.UnderWay + _uplink.UnderWay >= _window.Size || _large.Own.IsFull;
-
-    /// <summary>Signs this peer's messages, or null if the peers know each other without signatures.</summary>
-    internal MessageSigner? Signer { get; init; }
-
-    /// <summary>Checks who wrote the messages of others, or null if nobody signs.</summary>
-    internal SignatureChecks? Signatures { get; init; }
+    /// <inheritdoc cref="PeerSettings.DelaysAcks"/>
+    internal bool DelaysAcks
+    {
+        get => _tree.DelaysAcks;
+        init => _tree.DelaysAcks = value;
+    }
 
     /// <summary>The large messages of others of which some chunks are missing.</summary>
     internal PartialMessages Partial => _large.Partial;
-
-    /// <summary>Whether <see cref="BroadcastProgressed"/> signals will follow for a message of this peer, because it is large.</summary>
-    public bool IsSending(in MessageId id) => _large.Own.Contains(id);
-
-    /// <summary>Publishes a message of this peer.</summary>
-    /// <param name="body">The message.</param>
-    /// <param name="plan">The plan to use.</param>
-    /// <param name="reachLimit">
-    /// Tree and supernode plan: the time after which <see cref="ReachKnown"/> reports how many peers were reached, even if the
-    /// count is incomplete. Null if the count is not wanted.
-    /// </param>
-    /// <param name="neighbours">The peer's routing table and links.</param>
-    /// <param name="now">The current time.</param>
-    /// <param name="output">Receives the resulting frames and signals.</param>
-    /// <returns>The number of contacts that the message was sent to.</returns>
-    public int Publish(
-        EnvelopeBody body, BroadcastPlan plan, TimeSpan? reachLimit, PeerNeighbours neighbours, Instant now, IPeerOutput output)
-    {
-        ArgumentNullException.ThrowIfNull(body);
-        var turn = new TreeTurn(neighbours, now, output);
-        _counters.Published++;
-
-        if (_large.TryCut(body, plan, reachLimit, neighbours, now))
-            return Math.Min(PublishChunks(turn), Math.Max(1, neighbours.Table.Count));
-
-        var held = _memory.HoldOwn(Seal(body, now, output), body, now);
-        var sentTo = Publish(held, body.Origin, plan, reachLimit, first: null, turn);
-        if (IsWindowFull)
-            Signer?.SignAll(now, output);
-
-        return sentTo;
-    }
 
     /// <summary>Processes a broadcast frame: detects duplicates, delivers new messages and forwards them.</summary>
     public ReceiveOutcome Receive(Contact from, BroadcastFrame frame, PeerNeighbours neighbours, Instant now, IPeerOutput output)
     {
         ArgumentNullException.ThrowIfNull(frame);
-        _counters.PayloadsReceived++;
-        var header = frame.Header;
-        if (_memory.Find(header.Id) is { } known)
-        {
-            _counters.Duplicates++;
-            if (IsServed(from, header, neighbours, output))
-                _tree.ReceivedAgain(known, from, header, new TreeTurn(neighbours, now, output));
+        return ReceivePayload(from, frame, isLinkTrusted: false, new TreeTurn(neighbours, now, output));
+    }
 
-            return ReceiveOutcome.Duplicate;
-        }
+    /// <summary>Processes a broadcast frame. A trusted link vouches for its sender as well as a signature does.</summary>
+    internal ReceiveOutcome ReceivePayload(Contact from, BroadcastFrame frame, bool isLinkTrusted, in TreeTurn turn)
+    {
+        var (header, envelope) = frame;
 
-        if (FaultOf(from, frame, now, out var body) is { } fault)
-        {
-            _counters.Refused++;
-            return fault;
-        }
+        // A pack has the id of its last message, which may have come alone before.
+        if (_memory.Find(header.Id) is { } known && (!envelope.IsPack || known.Count > 1))
+            return AnswerDuplicate(from, header, known, envelope.IsPack ? known.Count : 1, turn);
 
-        switch (_memory.TryHold(frame.Envelope, body, now, out var held, AgeToldBy(header)))
-        {
-            case MemoryVerdict.Known:
-                _counters.Duplicates++;
-                if (IsServed(from, header, neighbours, output))
-                    _tree.ReceivedAgain(from, header, new TreeTurn(neighbours, now, output));
+        if (!envelope.TryOpenAll(out var messages)
+            || envelope.Id != header.Id
+            || messages[0] is { Target: not null } or { Sequence: >= EnvelopeBody.FirstDirectSequence })
+            return Refuse(count: 1, isSendersFault: SignatureChecks.IsToBlame(from));
 
-                return ReceiveOutcome.Duplicate;
-            case (MemoryVerdict.TooOld or MemoryVerdict.NoRoom) and var verdict:
-                _counters.CountRefused(verdict);
-                return ReceiveOutcome.Refused;
-        }
+        // Check before remembering: a forged message would block the real one.
+        var isUnchecked = isLinkTrusted && _memory.Signatures?.MayPostpone(from, messages[0]) == true;
+        if (!isUnchecked && _memory.Signatures?.Check(from, envelope, messages) is { } verdict and not SignatureVerdict.Accepted)
+            return RefuseUnproven(from, envelope, messages, verdict, turn);
 
-        _announcements.Came(from, header.Id, now);
-        held!.Hops = header.Hops;
-        Deliver(body, header, new TreeTurn(neighbours, now, output));
-        ToLeaves(held, body.Origin, from.Id, new TreeTurn(neighbours, now, output));
-        if (header.Plan == BroadcastPlan.Repair)
-        {
-            _counters.Repaired++;
-            if (body.Chunk is null && _settings.Plan is null or BroadcastPlan.Tree or BroadcastPlan.Supernode && !neighbours.IsLeaf)
-                _tree.Repaired(held, new TreeTurn(neighbours, now, output));
+        var isTooLong = IsAnyTooLong(messages);
+        if (messages.Length > 1 && (isTooLong || _memory.HasPartOf(envelope)))
+            return ReceiveUnpacked(from, frame, isLinkTrusted, turn);
+        if (isTooLong)
+            return RefuseTooLong(from, frame, messages[0], turn);
 
-            return ReceiveOutcome.Repaired;
-        }
+        // The sender may have received the forged chunks first, and this peer the real ones, or the other way round.
+        if (messages[0].Chunk is not null && !_large.Accepts(messages[0]))
+            return Refuse(count: 1, isSendersFault: false);
 
-        Forward(held, frame, body, from, neighbours, now, output);
-        return ReceiveOutcome.Delivered;
+        return Accept(from, frame, messages, isUnchecked, turn);
     }
 
     /// <summary>Processes a control frame of the tree plan.</summary>
@@ -215,10 +164,11 @@ public sealed class BroadcastRouter
     /// <summary>Handles a broadcast frame that could not be sent because the contact is unreachable.</summary>
     public void Failed(Contact contact, Frame frame, PeerNeighbours neighbours, Instant now, IPeerOutput output)
     {
-        if (frame is BroadcastFrame)
-            _counters.PayloadsLost++;
-        if (frame is BroadcastFrame handed)
-            _uplink.Failed(contact, handed.Header.Id, now);
+        if (frame is BroadcastFrame lost)
+        {
+            _counters.PayloadsLost += lost.Envelope.Count;
+            _uplink.Failed(contact, lost.Header.Id, now);
+        }
 
         var turn = new TreeTurn(neighbours, now, output);
         _tree.Failed(contact, frame, turn);
@@ -232,8 +182,12 @@ public sealed class BroadcastRouter
     public void Measured(Contact supernode, TimeSpan roundTrip, PeerNeighbours neighbours)
     {
         ArgumentNullException.ThrowIfNull(neighbours);
-        _tree.Timeouts.Measured(supernode, roundTrip, neighbours.Table);
+        Measured(supernode, roundTrip, neighbours, Instant.Zero);
     }
+
+    /// <summary>The same with the current time, by which the peer notices that the way has become longer.</summary>
+    internal void Measured(Contact supernode, TimeSpan roundTrip, PeerNeighbours neighbours, Instant now) =>
+        _tree.Timeouts.Measured(supernode, roundTrip, neighbours.Table, now);
 
     /// <summary>Has no effect any more.</summary>
     public void Probed()
@@ -265,87 +219,110 @@ public sealed class BroadcastRouter
         }
     }
 
-    /// <summary>Sends the next chunks of this peer's large messages, as many as may be under way.</summary>
-    /// <returns>The number of contacts that a chunk was sent to, each counted once for every chunk.</returns>
-    private int PublishChunks(in TreeTurn turn)
+    /// <summary>Keeps, delivers and forwards the messages of a valid envelope, if they are new.</summary>
+    private ReceiveOutcome Accept(Contact from, BroadcastFrame frame, EnvelopeBody[] messages, bool isUnchecked, in TreeTurn turn)
     {
-        var sentTo = 0;
-        while (_large.Own.TryNext(out var chunk, out var message))
-        {
-            var held = _memory.HoldOwn(Seal(chunk, turn.Now, turn.Output), chunk, turn.Now);
+        var (header, first) = (frame.Header, messages[0]);
+        var verdict = _memory.TryHold(frame.Envelope, messages, turn.Now, out var held, AgeToldBy(header));
+        if (verdict is MemoryVerdict.New or MemoryVerdict.Known)
+            _announcements.Came(from, header.Id, turn.Now);
+        if (verdict == MemoryVerdict.Known)
+            return AnswerDuplicate(from, header, held, messages.Length, turn);
 
-            // This peer spreads the last chunk itself if the application wants to know how many peers it reaches.
-            var reachLimit = message.IsSent ? message.ReachLimit : null;
-            var first = reachLimit is null && IsAlongTree(message.Plan)
-                ? (message.FirstPeers ??= new FirstPeers(turn.Neighbours.Table, _tree.Timeouts, held.Needs, message.Chunks, _random)).Next()
-                : null;
-            sentTo += Publish(held, chunk.Origin, message.Plan, reachLimit, first, turn);
+        _counters.PayloadsReceived += messages.Length;
+        if (held is null)
+        {
+            _counters.CountRefused(verdict, messages.Length);
+            return ReceiveOutcome.Refused;
         }
 
-        _large.Own.Report(turn.Output);
-        return sentTo;
+        held.Hops = header.Hops;
+        if (isUnchecked)
+            held.Form = MessageForm.Unchecked;
+
+        foreach (var message in messages)
+            Deliver(message, header, turn);
+
+        ToLeaves(held, first.Origin, from.Id, turn);
+        if (header.Plan != BroadcastPlan.Repair)
+        {
+            Forward(held, header, first, from, turn);
+            return ReceiveOutcome.Delivered;
+        }
+
+        _counters.Repaired += messages.Length;
+        if (first.Chunk is null && _settings.Plan is null or BroadcastPlan.Tree or BroadcastPlan.Supernode && !turn.Neighbours.IsLeaf)
+            _tree.Repaired(held, turn);
+
+        return ReceiveOutcome.Repaired;
     }
 
-    /// <param name="held">The message, or a chunk of a large one.</param>
-    /// <param name="origin">This peer.</param>
-    /// <param name="plan">The plan to use.</param>
-    /// <param name="reachLimit">The time after which the number of reached peers is reported, or null if it is not wanted.</param>
-    /// <param name="first">The peer that spreads a chunk, or null if this peer does.</param>
-    /// <param name="turn">The peer's neighbours, the current time and the output.</param>
-    private int Publish(HeldMessage held, in PeerId origin, BroadcastPlan plan, TimeSpan? reachLimit, Contact? first, in TreeTurn turn)
+    /// <summary>Handles the messages of a pack one by one, because this peer takes only some of them.</summary>
+    private ReceiveOutcome ReceiveUnpacked(Contact from, BroadcastFrame pack, bool isLinkTrusted, in TreeTurn turn)
     {
-        if (turn.Neighbours.IsLeaf)
-            return _uplink.Publish(held, reachLimit, turn.Neighbours, turn.Now, turn.Output);
-
-        var sentTo = ToLeaves(held, origin, origin, turn);
-        if (first is not null)
+        var outcome = ReceiveOutcome.Duplicate;
+        foreach (var single in Pack.Unpack(pack))
         {
-            _tree.PublishThrough(first, held, plan, turn);
-            return sentTo + 1;
+            var next = ReceivePayload(from, single, isLinkTrusted, turn);
+            if (outcome != ReceiveOutcome.Malformed && next is not (ReceiveOutcome.Duplicate or ReceiveOutcome.Refused))
+                outcome = next;
         }
 
-        if (IsAlongTree(plan))
-            sentTo += _tree.Publish(held, plan, reachLimit, turn);
+        return outcome;
+    }
+
+    private ReceiveOutcome AnswerDuplicate(Contact from, in HopHeader header, HeldMessage? kept, int count, in TreeTurn turn)
+    {
+        _counters.PayloadsReceived += count;
+        _counters.Duplicates += count;
+        if (!IsServed(from, header, turn))
+            return ReceiveOutcome.Duplicate;
+
+        if (kept is null)
+            _tree.AcknowledgeOnly(from, header, turn);
         else
-            sentTo += Forward(new HopHeader(held.Id, plan, (byte)(_settings.TimeToLive - 1), 1), held.Envelope, origin, from: null, turn.Neighbours, turn.Output);
+            _tree.ReceivedAgain(kept, from, header, turn);
 
-        // Nobody is going to acknowledge it.
-        if (held.Work is not TreeMessage { IsOwnUnacknowledged: true })
-            _large.Own.Settled(held, turn.Now);
-
-        return sentTo;
+        return ReceiveOutcome.Duplicate;
     }
 
-    /// <summary>
-    /// Opens a new message, and returns the reason if it must not be remembered. Otherwise a forged one could block the real message. A
-    /// forgery costs its sender score.
-    /// </summary>
-    private ReceiveOutcome? FaultOf(Contact from, BroadcastFrame frame, Instant now, out EnvelopeBody body)
+    private ReceiveOutcome RefuseUnproven(Contact from, Envelope envelope, EnvelopeBody[] messages, SignatureVerdict verdict, in TreeTurn turn)
     {
-        if (!frame.Envelope.TryOpen(out body!)
-            || frame.Envelope.Id != frame.Header.Id
-            || body.Target is not null
-            || body.Sequence >= EnvelopeBody.FirstDirectSequence
-            || body.Payload.Length > _settings.MaxPayloadBytes
-            || body.Chunk?.Length > _settings.MaxPayloadBytes)
-            return SignatureChecks.IsToBlame(from) ? ReceiveOutcome.Malformed : ReceiveOutcome.Refused;
-
-        var verdict = Signatures?.Check(from, frame.Envelope, body);
         if (verdict == SignatureVerdict.Forged)
-            _tree.Scores.Forged(from.Id, now);
+            _tree.Scores.Forged(from.Id, turn.Now);
+        else if (messages[0].Proof is null)
+            _memory.Asked.Excuse(envelope.Stream, envelope.Range);
 
-        return verdict switch
-        {
-            SignatureVerdict.Forged => ReceiveOutcome.Malformed,
-            SignatureVerdict.Refused => ReceiveOutcome.Refused,
-
-            // This is not the sender's fault: it may have received the forgery first, and this peer the real message, or the other way round.
-            _ => body.Chunk is null || _large.Accepts(body) ? null : ReceiveOutcome.Refused,
-        };
+        return Refuse(messages.Length, isSendersFault: verdict == SignatureVerdict.Forged);
     }
 
-    private Envelope Seal(EnvelopeBody body, Instant now, IPeerOutput output) =>
-        Signer?.Seal(body, mayWait: true, now, output) ?? Envelope.Seal(body);
+    /// <summary>Only the origin is to blame: a peer that passes the message on has a higher limit, and cannot know this peer's.</summary>
+    private ReceiveOutcome RefuseTooLong(Contact from, BroadcastFrame frame, EnvelopeBody message, in TreeTurn turn)
+    {
+        _memory.Skip(frame.Envelope.Stream, message, turn.Now);
+        if (IsServed(from, frame.Header, turn))
+            _tree.AcknowledgeOnly(from, frame.Header, turn);
+
+        return Refuse(count: 1, isSendersFault: message.Origin == from.Id && SignatureChecks.IsToBlame(from));
+    }
+
+    private ReceiveOutcome Refuse(int count, bool isSendersFault)
+    {
+        _counters.PayloadsReceived += count;
+        _counters.Refused++;
+        return isSendersFault ? ReceiveOutcome.Malformed : ReceiveOutcome.Refused;
+    }
+
+    private bool IsAnyTooLong(EnvelopeBody[] messages)
+    {
+        foreach (var message in messages)
+        {
+            if ((message.Chunk?.Length ?? message.Payload.Length) > _settings.MaxPayloadBytes)
+                return true;
+        }
+
+        return false;
+    }
 
     private static bool IsAlongTree(BroadcastPlan plan) => plan is BroadcastPlan.Tree or BroadcastPlan.Supernode;
 
@@ -362,14 +339,6 @@ public sealed class BroadcastRouter
         turn.Output.Deliver(whole, header.Hops);
     }
 
-    private void PublishHandIns(in TreeTurn turn)
-    {
-        foreach (var (held, reachLimit) in _uplink.TakeAll(turn.Now))
-        {
-            Publish(held, turn.Neighbours.Table.Self, BroadcastPlan.Supernode, reachLimit, first: null, turn);
-        }
-    }
-
     private static TimeSpan AgeToldBy(in HopHeader header) =>
         TimeSpan.FromSeconds((long)(header.Plan == BroadcastPlan.Repair ? header.TimeToLive : header.Age));
 
@@ -381,41 +350,39 @@ public sealed class BroadcastRouter
     /// its sender takes care of retries. A former supernode answers that it serves nobody, so that the sender can choose
     /// another peer at once.
     /// </summary>
-    private static bool IsServed(Contact from, in HopHeader header, PeerNeighbours neighbours, IPeerOutput output)
+    private static bool IsServed(Contact from, in HopHeader header, in TreeTurn turn)
     {
-        if (!IsAlongTree(header.Plan) || (neighbours.IsLeaf && header.Height == 0))
+        if (!IsAlongTree(header.Plan) || (turn.Neighbours.IsLeaf && header.Height == 0))
             return false;
-        if (!ServesNobody(neighbours))
+        if (!ServesNobody(turn.Neighbours))
             return true;
 
-        output.Send(from, new HaveFrame(header.Id, Served: 0));
+        turn.Output.Send(from, new HaveFrame(header.Id, Served: 0));
         return false;
     }
 
     /// <summary>Sends a new message to the leaves of this supernode.</summary>
     private int ToLeaves(HeldMessage held, in PeerId origin, in PeerId from, in TreeTurn turn)
     {
-        if (turn.Neighbours.Role is not { } role || (role.PrimaryLeaves.Count == 0 && role.StandbyLeaves.Count == 0))
+        if (turn.Neighbours.Role is not { } role || (role.PrimaryLeaves.Count == 0 && role.StandbyLeaves.Count == 0) || !_memory.MayPassOn(held))
             return 0;
 
         var sentTo = LeafService.Serve(held, role, origin, from, turn.Now, turn.Output);
         held.Leaves = (ushort)Math.Min(ushort.MaxValue, sentTo);
-        _counters.PayloadsSent += sentTo;
+        _counters.PayloadsSent += sentTo * held.Count;
         return sentTo;
     }
 
-    private void Forward(
-        HeldMessage held, BroadcastFrame frame, EnvelopeBody body, Contact from, PeerNeighbours neighbours, Instant now, IPeerOutput output)
+    private void Forward(HeldMessage held, in HopHeader header, EnvelopeBody body, Contact from, in TreeTurn turn)
     {
-        var header = frame.Header;
-        if (IsServed(from, header, neighbours, output))
-            Serve(held, body, from, header, new TreeTurn(neighbours, now, output));
+        if (IsServed(from, header, turn))
+            Serve(held, body, from, header, turn);
         else if (IsAlongTree(header.Plan))
             return;
         else if (header.TimeToLive == 0)
-            _counters.Expired++;
-        else
-            Forward(header.Next(), frame.Envelope, body.Origin, from, neighbours, output);
+            _counters.Expired += held.Count;
+        else if (_memory.MayPassOn(held))
+            Gossip(held, header.Next(), body.Origin, from, turn);
     }
 
     /// <summary>
@@ -431,8 +398,8 @@ public sealed class BroadcastRouter
             _tree.Received(held, body.Origin, from, header, turn);
     }
 
-    private int Forward(
-        in HopHeader header, Envelope envelope, in PeerId origin, Contact? from, PeerNeighbours neighbours, IPeerOutput output)
+    /// <summary>Sends a message by one of the plans without acknowledgements.</summary>
+    private int Gossip(HeldMessage held, in HopHeader header, in PeerId origin, Contact? from, in TreeTurn turn)
     {
         if (PlanOf(header.Plan) is not { } plan)
         {
@@ -441,15 +408,15 @@ public sealed class BroadcastRouter
         }
 
         var chosen = _scratch.Chosen;
-        plan.Choose(neighbours, origin, from, _random, chosen);
+        plan.Choose(turn.Neighbours, origin, from, _random, chosen);
         // The header is the same for all receivers, so they share one frame.
-        var frame = new BroadcastFrame(header, envelope);
+        var frame = new BroadcastFrame(header, held.Envelope);
         foreach (var contact in chosen)
-            output.Send(contact, frame);
+            turn.Output.Send(contact, frame);
 
         var sentTo = chosen.Count;
         chosen.Clear();
-        _counters.PayloadsSent += sentTo;
+        _counters.PayloadsSent += sentTo * held.Count;
         return sentTo;
     }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using HyperToken.Overlay.Broadcast.Chunks;
+using HyperToken.Overlay.Broadcast.Packs;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
@@ -9,7 +10,7 @@ namespace HyperToken.Overlay.Broadcast;
 /// <summary>
 /// A message as it travels: the bytes that its origin encoded. They are forwarded unchanged, and decoded only when the content
 /// is needed. Most receipts in an epidemic are duplicates, which the hop header identifies, so their envelopes are never
-/// decoded.
+/// decoded. Between peers that take packs, an envelope may hold several consecutive messages of its origin.
 /// </summary>
 public sealed class Envelope
 {
@@ -46,12 +47,20 @@ public sealed class Envelope
     /// <exception cref="InvalidOperationException">The bytes are not a valid envelope; see <see cref="TryOpen"/>.</exception>
     public ulong Sequence => Names.Sequence;
 
-    /// <summary>The message as a range of one sequence number. Peers that share the envelope share the array.</summary>
-    internal SequenceRange[] Alone => _isSealedHere ? Names.Alone : [new SequenceRange(Sequence, Sequence)];
+    /// <summary>Whether the envelope claims to hold a pack. This decodes nothing.</summary>
+    internal bool IsPack => PackCodec.BeginsPack(Bytes.Span);
+
+    /// <summary>The number of messages in a valid envelope.</summary>
+    internal int Count => _names?.Count ?? (IsPack ? Names.Count : 1);
+
+    /// <summary>The numbers of the messages.</summary>
+    internal SequenceRange Range => Names.Range;
+
+    /// <summary>A list with <see cref="Range"/> alone. Peers that share the envelope share the array.</summary>
+    internal SequenceRange[] Alone => _isSealedHere ? Names.Alone : [Range];
 
     // Two threads may compute this at the same time. Both write equal objects, so no lock is needed.
-    private EnvelopeNames Names => _names ??=
-        TryOpen(out var body) ? new EnvelopeNames(body) : throw new InvalidOperationException("The bytes are not a valid envelope.");
+    private EnvelopeNames Names => _names ??= new EnvelopeNames(OpenAll());
 
     /// <summary>Encodes a message at its origin.</summary>
     /// <exception cref="ArgumentException">The type is longer than <see cref="EnvelopeBody.MaxTypeLength"/>.</exception>
@@ -83,14 +92,36 @@ public sealed class Envelope
         return true;
     }
 
-    /// <summary>Computes the hash that stands for the message when it is signed.</summary>
-    /// <exception cref="InvalidOperationException">The bytes are not a valid envelope.</exception>
-    internal void Hash(Span<byte> hash)
-    {
-        if (!TryOpen(out var body) || !EnvelopeCodec.TrySplit(Bytes, out var encoded, out _))
-            throw new InvalidOperationException("The bytes are not a valid envelope.");
+    /// <summary>Encodes one message or a pack at its origin.</summary>
+    internal static Envelope Seal(EnvelopeBody[] messages, MessageProof? proof) => messages is [var single]
+        ? Seal(proof is null ? single : single with { Proof = proof })
+        : new Envelope(PackCodec.Encode(messages, proof), body: null) { _names = new EnvelopeNames(messages) };
 
-        MessageProof.HashOf(body, encoded.Span, hash);
+    /// <summary>Decodes the messages of a pack, or the only one. Those of a pack are not cached, because most peers read them once.</summary>
+    /// <returns>False if the bytes are not a valid envelope.</returns>
+    internal bool TryOpenAll([NotNullWhen(true)] out EnvelopeBody[]? messages)
+    {
+        if (_body is null && PackCodec.TryDecode(Bytes, out messages))
+            _names ??= new EnvelopeNames(messages);
+        else
+            messages = TryOpen(out var body) ? [body] : null;
+
+        return messages is not null;
+    }
+
+    /// <summary>Decodes the messages of an envelope that is known to be valid.</summary>
+    internal EnvelopeBody[] OpenAll() =>
+        TryOpenAll(out var messages) ? messages : throw new InvalidOperationException("The bytes are not a valid envelope.");
+
+    /// <summary>Computes the hash that stands for the envelope when it is signed.</summary>
+    /// <param name="messages">Its content.</param>
+    /// <param name="hash">Receives the hash.</param>
+    internal void Hash(ReadOnlySpan<EnvelopeBody> messages, Span<byte> hash)
+    {
+        if (messages is [var single] && EnvelopeCodec.TrySplit(Bytes, out var encoded, out _))
+            MessageProof.HashOf(single, encoded.Span, hash);
+        else
+            Pack.TreeOf(messages).Root.Span.CopyTo(hash);
     }
 
     /// <summary>Adds the signature of this peer, before another thread gets the message.</summary>
@@ -170,11 +201,12 @@ internal sealed class EnvelopeNames
 {
     private SequenceRange[]? _alone;
 
-    public EnvelopeNames(EnvelopeBody body)
+    public EnvelopeNames(EnvelopeBody[] messages)
     {
-        Id = body.Id;
-        Stream = StreamId.Of(body.Origin, body.Incarnation);
-        Sequence = body.Sequence;
+        Id = messages[^1].Id;
+        Stream = StreamId.Of(messages[0].Origin, messages[0].Incarnation);
+        Sequence = messages[0].Sequence;
+        Count = messages.Length;
     }
 
     public MessageId Id { get; }
@@ -183,6 +215,10 @@ internal sealed class EnvelopeNames
 
     public ulong Sequence { get; }
 
-    /// <summary>The message as a range of one. Cached, because thousands of simulated peers put it into their digests.</summary>
-    public SequenceRange[] Alone => _alone ??= [new SequenceRange(Sequence, Sequence)];
+    public int Count { get; }
+
+    public SequenceRange Range => new(Sequence, Sequence + (ulong)(Count - 1));
+
+    /// <summary>Cached, because thousands of simulated peers put it into their digests.</summary>
+    public SequenceRange[] Alone => _alone ??= [Range];
 }

@@ -11,55 +11,92 @@ namespace HyperToken.Overlay.Broadcast;
 /// <summary>Encodes and decodes envelopes (messages <c>Envelope</c> and <c>Body</c> of overlay.proto).</summary>
 internal static class EnvelopeCodec
 {
-    private const int MaxNumberBytes = 10;
-    private const int MaxField = (1 << 29) - 1;
-
     /// <summary>Encodes a message with its proof, if it has one.</summary>
     public static byte[] Encode(EnvelopeBody body) => Wrap(EncodeBody(body), body.Proof);
 
     /// <summary>Encodes what the origin of a message signs.</summary>
     public static byte[] EncodeBody(EnvelopeBody body)
     {
-        var message = new Messages.Body
-        {
-            Origin = Bytes(body.Origin),
-            Incarnation = body.Incarnation,
-            Sequence = body.Sequence,
-            CreatedMicros = body.CreatedMicros,
-            Type = body.Type,
-            Payload = UnsafeByteOperations.UnsafeWrap(body.Payload),
-            Target = body.Target is { } target ? Bytes(target) : ByteString.Empty,
-            ClientId = body.ClientId ?? string.Empty,
-            Chunk = body.Chunk is { } chunk ? ToMessage(chunk) : null,
-        };
-        return message.ToByteArray();
+        var bytes = new byte[LengthOfBody(body)];
+        WriteBody(body, bytes);
+        return bytes;
+    }
+
+    /// <summary>The length of what <see cref="WriteBody"/> writes.</summary>
+    public static int LengthOfBody(EnvelopeBody body) =>
+        LengthOfHead(body)
+        + (body.Type.Length == 0 ? 0 : ProtobufWriter.LengthOfText(body.Type))
+        + (body.Payload.IsEmpty ? 0 : ProtobufWriter.LengthOfContent(body.Payload.Length))
+        + (body.Target is null ? 0 : ProtobufWriter.LengthOfContent(PeerId.Size))
+        + (string.IsNullOrEmpty(body.ClientId) ? 0 : ProtobufWriter.LengthOfText(body.ClientId))
+        + (body.Chunk is null ? 0 : ProtobufWriter.LengthOfContent(ToMessage(body.Chunk).CalculateSize()));
+
+    /// <summary>
+    /// Writes a body: its fields in the order of their numbers, without empty ones. That must never change, because the receivers of a
+    /// pack write its bodies again to check the signature.
+    /// </summary>
+    public static void WriteBody(EnvelopeBody body, Span<byte> bytes)
+    {
+        var writer = new ProtobufWriter(bytes);
+        WriteHead(ref writer, body);
+        if (body.Type.Length > 0)
+            writer.WriteText(Messages.Body.TypeFieldNumber, body.Type);
+        if (!body.Payload.IsEmpty)
+            writer.WriteField(Messages.Body.PayloadFieldNumber, body.Payload.Span);
+        if (body.Target is { } target)
+            WriteId(ref writer, Messages.Body.TargetFieldNumber, target);
+        if (!string.IsNullOrEmpty(body.ClientId))
+            writer.WriteText(Messages.Body.ClientIdFieldNumber, body.ClientId);
+        if (body.Chunk is { } chunk)
+            writer.WriteField(Messages.Body.ChunkFieldNumber, ToMessage(chunk).ToByteArray());
+    }
+
+    /// <summary>The length of what <see cref="WriteHead"/> writes.</summary>
+    public static int LengthOfHead(EnvelopeBody body) =>
+        ProtobufWriter.LengthOfContent(PeerId.Size)
+        + ProtobufWriter.LengthOfFixed(body.Incarnation)
+        + ProtobufWriter.LengthOfField(body.Sequence)
+        + ProtobufWriter.LengthOfField((ulong)body.CreatedMicros);
+
+    /// <summary>Writes the four fields with which both a body and a pack begin.</summary>
+    public static void WriteHead(ref ProtobufWriter writer, EnvelopeBody body)
+    {
+        WriteId(ref writer, Messages.Body.OriginFieldNumber, body.Origin);
+        writer.WriteFixed(Messages.Body.IncarnationFieldNumber, body.Incarnation);
+        writer.WriteField(Messages.Body.SequenceFieldNumber, body.Sequence);
+        writer.WriteField(Messages.Body.CreatedMicrosFieldNumber, (ulong)body.CreatedMicros);
     }
 
     /// <summary>Adds the proof to an encoded message.</summary>
     public static byte[] Wrap(ReadOnlySpan<byte> body, MessageProof? proof)
     {
-        var length = ProtobufWriter.LengthOfContent(body.Length);
-        if (proof is not null)
-        {
-            length += ProtobufWriter.LengthOfContent(proof.Point.Length) + ProtobufWriter.LengthOfContent(proof.Signature.Length);
-            length += proof.Count == 1 ? 0 : LengthOfPlace(proof);
-        }
-
-        var bytes = new byte[length];
+        var bytes = new byte[ProtobufWriter.LengthOfContent(body.Length) + LengthOfProof(proof)];
         var writer = new ProtobufWriter(bytes);
         writer.WriteField(Messages.Envelope.BodyFieldNumber, body);
+        WriteProof(ref writer, proof);
+        return bytes;
+    }
+
+    /// <summary>The length of what <see cref="WriteProof"/> writes.</summary>
+    public static int LengthOfProof(MessageProof? proof) => proof is null
+        ? 0
+        : ProtobufWriter.LengthOfContent(proof.Point.Length) + ProtobufWriter.LengthOfContent(proof.Signature.Length)
+            + (proof.Count == 1 ? 0 : LengthOfPlace(proof));
+
+    /// <summary>Writes the fields that follow the body or the pack in a signed envelope.</summary>
+    public static void WriteProof(ref ProtobufWriter writer, MessageProof? proof)
+    {
         if (proof is null)
-            return bytes;
+            return;
 
         writer.WriteField(Messages.Envelope.OriginKeyFieldNumber, proof.Point.Span);
         writer.WriteField(Messages.Envelope.SignatureFieldNumber, proof.Signature.Span);
         if (proof.Count == 1)
-            return bytes;
+            return;
 
         writer.WriteField(Messages.Envelope.IndexFieldNumber, (ulong)proof.Index);
         writer.WriteField(Messages.Envelope.CountFieldNumber, (ulong)proof.Count);
         writer.WriteField(Messages.Envelope.PathFieldNumber, proof.Path.Span);
-        return bytes;
     }
 
     public static bool TryDecode(ReadOnlyMemory<byte> bytes, [NotNullWhen(true)] out EnvelopeBody? body)
@@ -127,7 +164,7 @@ internal static class EnvelopeCodec
         var (index, count) = (0UL, 1UL);
         while (!envelope.IsEmpty)
         {
-            if (!TryReadField(ref envelope, out var field, out var number, out var content))
+            if (!ProtobufReader.TryReadField(ref envelope, out var field, out var number, out var content))
                 return false;
 
             switch (field)
@@ -160,57 +197,12 @@ internal static class EnvelopeCodec
         return true;
     }
 
+    private static void WriteId(ref ProtobufWriter writer, int field, in PeerId id)
+    {
+        writer.BeginField(field, PeerId.Size);
+        id.Write(writer.Take(PeerId.Size));
+    }
+
     private static int LengthOfPlace(MessageProof proof) =>
         ProtobufWriter.LengthOfField((ulong)proof.Index) + ProtobufWriter.LengthOfField((ulong)proof.Count) + ProtobufWriter.LengthOfContent(proof.Path.Length);
-
-    /// <summary>Reads the next field: a number, or content that has a length. Other types are for later versions, and skipped.</summary>
-    private static bool TryReadField(ref ReadOnlyMemory<byte> bytes, out ulong field, out ulong number, out ReadOnlyMemory<byte> content)
-    {
-        (number, content) = (0, default);
-        if (!TryReadNumber(ref bytes, out field))
-            return false;
-
-        var type = (WireFormat.WireType)(field & 7);
-        field >>= 3;
-
-        // The generated parser, which peers of version 0.1 use, reads other fields from these, or none.
-        if (field is 0 or > MaxField)
-            return false;
-        if (type is WireFormat.WireType.Varint or WireFormat.WireType.LengthDelimited && !TryReadNumber(ref bytes, out number))
-            return false;
-
-        var length = type switch
-        {
-            WireFormat.WireType.Varint => 0UL,
-            WireFormat.WireType.LengthDelimited => number,
-            WireFormat.WireType.Fixed32 => 4UL,
-            WireFormat.WireType.Fixed64 => 8UL,
-            _ => ulong.MaxValue,
-        };
-        if (length > (ulong)bytes.Length)
-            return false;
-
-        content = bytes[..(int)length];
-        bytes = bytes[(int)length..];
-        return true;
-    }
-
-    private static bool TryReadNumber(ref ReadOnlyMemory<byte> bytes, out ulong number)
-    {
-        number = 0;
-        for (var i = 0; i < MaxNumberBytes && i < bytes.Length; i++)
-        {
-            var part = bytes.Span[i];
-            number |= (ulong)(part & 0x7F) << (7 * i);
-            if (part > 0x7F)
-                continue;
-
-            bytes = bytes[(i + 1)..];
-            return true;
-        }
-
-        return false;
-    }
-
-    private static ByteString Bytes(in PeerId id) => UnsafeByteOperations.UnsafeWrap(id.ToByteArray());
 }

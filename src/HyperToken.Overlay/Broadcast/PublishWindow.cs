@@ -16,11 +16,8 @@ internal sealed class PublishWindow
 
     private const int UsualLargest = 1 << 20;
 
-    /// <summary>
-    /// The delay that is added to the shortest one seen before acknowledgements count as late. It keeps every peer busy, and is well below
-    /// the time after which an answer is considered lost.
-    /// </summary>
-    private static readonly TimeSpan Slack = TimeSpan.FromMilliseconds(250);
+    /// <summary>The delay beyond the shortest one at which the window stops doubling.</summary>
+    private static readonly TimeSpan StartSlack = TimeSpan.FromMilliseconds(62.5);
 
     /// <summary>A shortest delay above this one was measured in a network that was busy already.</summary>
     private static readonly TimeSpan LongestIdle = TimeSpan.FromSeconds(1);
@@ -47,6 +44,12 @@ internal sealed class PublishWindow
         _largest = largest;
     }
 
+    /// <summary>
+    /// The delay beyond the shortest one at which acknowledgements count as late. A quarter of a second is normal on a busy machine,
+    /// and a smaller window would not shorten it.
+    /// </summary>
+    public TimeSpan Slack { private get; init; } = TimeSpan.FromMilliseconds(500);
+
     /// <summary>The number of own messages that may be under way.</summary>
     public int Size => (int)_size;
 
@@ -59,7 +62,7 @@ internal sealed class PublishWindow
         var delay = now - publishedAt;
         _shortest = delay < _shortest ? delay : _shortest;
         var longest = _shortest + Slack;
-        _isStarting &= delay <= _shortest + (Slack / 4);
+        _isStarting &= delay <= _shortest + StartSlack;
         if (delay <= longest)
         {
             _lateSince = Instant.Never;

@@ -114,6 +114,10 @@ public sealed class DirectRouter
             Close(route, SendOutcome.Delivered, output);
         else
             TryNext(route, neighbours, now, output);
+
+        // Messages wait for a common signature only while others are under way.
+        if (_own <= Signer?.Waiting)
+            Signer.SignAll(now, output);
     }
 
     /// <summary>Tries the next contact because the last one could not be reached.</summary>
@@ -161,7 +165,7 @@ public sealed class DirectRouter
             if (Check(from, frame, out var body) is not SignatureVerdict.Accepted and var verdict)
                 return Refuse(from, frame, verdict, output);
             if (body.Payload.Length > _settings.Broadcast.MaxPayloadBytes)
-                return Refuse(from, frame, SignatureVerdict.Forged, output);
+                return Refuse(from, frame, body.Origin == from.Id ? SignatureVerdict.Forged : SignatureVerdict.Refused, output);
 
             if (body.Chunk is not null)
             {

@@ -161,7 +161,7 @@ public sealed class LocalPeer
         return published.Id;
     }
 
-    /// <inheritdoc cref="PeerComponent.Receive"/>
+    /// <inheritdoc cref="PeerComponent.Receive(Contact, Frame, Instant, IPeerOutput)"/>
     public FrameVerdict Receive(Contact from, Frame frame, Instant now)
     {
         _pump.Hold();
@@ -178,7 +178,7 @@ public sealed class LocalPeer
     {
         _pump.Signal(signal);
         if (!_pump.IsHeld)
-            _pump.Run(now);
+            _pump.Release(now);
     }
 
     /// <summary>Does everything that is due.</summary>
@@ -198,9 +198,17 @@ public sealed class LocalPeer
         _pump.Release(now);
     }
 
+    /// <summary>Broadcasts a message as a live peer does: in a pack with others, if earlier ones are under way.</summary>
+    internal void BroadcastPacked(string type, ReadOnlyMemory<byte> payload, Instant now)
+    {
+        _pump.Hold();
+        Peer.BroadcastPacked(type, payload, clientId: null, now, _pump);
+        _pump.Release(now);
+    }
+
     private Instant EarliestDeadline()
     {
-        var next = Instant.Min(Instant.Min(Peer.NextDeadline, _table.NextDeadline), _role?.NextDeadline ?? Instant.Never);
+        var next = Instant.EarliestOf(Peer.NextDeadline, Peer.PackDueAt, _table.NextDeadline, _role?.NextDeadline ?? Instant.Never);
         if (_lookups is not { Count: > 0 })
             return next;
 
@@ -304,13 +312,17 @@ public sealed class LocalPeer
 
         public void Release(Instant now)
         {
-            if (_signals.Count > 0)
+            Run(now);
+            if (_peer.Peer.PackDueAt <= now)
+            {
+                _peer.Peer.SendPack(now, this);
                 Run(now);
+            }
 
             IsHeld = false;
         }
 
-        public void Run(Instant now)
+        private void Run(Instant now)
         {
             Hold();
             while (_signals.TryDequeue(out var signal))
@@ -320,8 +332,6 @@ public sealed class LocalPeer
                 if ((addressees & Outside) != 0)
                     _host.Signal(signal);
             }
-
-            IsHeld = false;
         }
     }
 }

@@ -1,4 +1,6 @@
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Packs;
+using HyperToken.Overlay.Broadcast.Tree;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Strategy;
@@ -9,6 +11,18 @@ namespace HyperToken.Overlay.Peer;
 /// <content>The requests of the application.</content>
 public sealed partial class PeerComponent
 {
+    /// <inheritdoc cref="BroadcastRouter.HasRoom"/>
+    internal bool HasRoomToPack => _broadcasts.HasRoom;
+
+    /// <inheritdoc cref="BroadcastRouter.Unsent"/>
+    internal int Unsent => _broadcasts.Unsent;
+
+    /// <inheritdoc cref="BroadcastRouter.PackDueAt"/>
+    internal Instant PackDueAt => _broadcasts.PackDueAt;
+
+    /// <summary>The number of contacts that the last pack or single broadcast was sent to.</summary>
+    internal int LastSentTo { get; private set; }
+
     /// <summary>
     /// Joins a network through bootstrap peers. Without any, the peer is the first of its network. A
     /// <see cref="JoinCompleted"/> signal follows.
@@ -26,11 +40,12 @@ public sealed partial class PeerComponent
             _membership.Join(seeds, _neighbours, now, output);
     }
 
-    /// <summary>Sends the messages that still wait to be signed, and tells all linked peers that this one leaves.</summary>
+    /// <summary>Sends the messages that still wait, and tells all linked peers that this one leaves.</summary>
     public void Leave(Instant now, IPeerOutput output)
     {
         ArgumentNullException.ThrowIfNull(output);
         _messagesDue = null;
+        SendPack(now, output);
         _signer?.SignAll(now, output);
         foreach (var contact in _neighbours.Linked)
             output.Send(contact, GoodbyeFrame.Instance);
@@ -142,11 +157,46 @@ public sealed partial class PeerComponent
             Claims.Restore(claims, now);
     }
 
+    /// <summary>
+    /// Broadcasts a message as a part of the open pack, unless it is too long for that. The host calls <see cref="SendPack"/> from
+    /// <see cref="PackDueAt"/> on, when its links have room. It unpacks for peers whose hello lacks <see cref="LinkAbilities.Packs"/>.
+    /// </summary>
+    /// <returns>The message with its number.</returns>
+    /// <exception cref="ArgumentException">The type or the payload is too long.</exception>
+    internal EnvelopeBody BroadcastPacked(string type, ReadOnlyMemory<byte> payload, string? clientId, Instant now, IPeerOutput output)
+    {
+        var message = _messages.Compose(type, payload, target: null, now, clientId);
+        if (!Pack.Takes(payload, clientId))
+        {
+            Publish(message, _strategy.Plan, reachLimit: null, now, output);
+            return message;
+        }
+
+        while (!_broadcasts.TryPack(message))
+            SendPack(now, output);
+
+        return message;
+    }
+
+    /// <summary>Sends the open pack, if there is one.</summary>
+    internal void SendPack(Instant now, IPeerOutput output)
+    {
+        if (Unsent > 0)
+            Published(_broadcasts.SendPack(_strategy.Plan, new TreeTurn(_neighbours, now, output)), now, output);
+    }
+
     private (MessageId Id, int SentTo) Publish(EnvelopeBody body, BroadcastPlan plan, TimeSpan? reachLimit, Instant now, IPeerOutput output)
     {
+        // The numbers within a pack have no gaps.
+        SendPack(now, output);
+        Published(_broadcasts.Publish(body, plan, reachLimit, _neighbours, now, output), now, output);
+        return (body.Id, LastSentTo);
+    }
+
+    private void Published(int sentTo, Instant now, IPeerOutput output)
+    {
+        LastSentTo = sentTo;
         _messagesDue = null;
-        var sentTo = _broadcasts.Publish(body, plan, reachLimit, _neighbours, now, SignedOnly(output));
         _repair.Held(now, output);
-        return (body.Id, sentTo);
     }
 }

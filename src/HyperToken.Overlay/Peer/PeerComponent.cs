@@ -1,6 +1,7 @@
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Broadcast.Signatures;
+using HyperToken.Overlay.Broadcast.Tree;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Joining;
@@ -31,6 +32,7 @@ public sealed partial class PeerComponent
     private readonly OwnMessages _messages;
     private readonly ToldContacts? _told;
     private readonly MessageSigner? _signer;
+    private readonly SignatureChecks? _signatures;
 
     // The next deadline of everything but membership and seen contacts, or null if it may have changed. In a quiet network most frames
     // are pings and lookups, which do not change it.
@@ -75,13 +77,13 @@ public sealed partial class PeerComponent
         scratch ??= new PeerScratch();
         _told = self.IsSigned ? new ToldContacts(Counters) : null;
         _signer = self.IsSigned && self.Plans.HasFlag(PlanSet.Signatures) && keys is not null ? new MessageSigner(keys) : null;
-        _signer?.Recover(memory.Window);
-        var signatures = _told is null || settings.Signatures == SignaturePolicy.Off ? null : new SignatureChecks(_told, settings.Signatures, Counters);
-        _broadcasts = new BroadcastRouter(settings.Broadcast, memory, random, Counters, scratch, settings.Supernode) { Signer = _signer, Signatures = signatures };
+        _signatures = _told is null || settings.Signatures == SignaturePolicy.Off ? null : new SignatureChecks(_told, settings.Signatures, Counters);
+        memory.Signatures = _signatures;
+        _broadcasts = new BroadcastRouter(settings.Broadcast, memory, random, Counters, scratch, settings.Supernode) { Signer = _signer, DelaysAcks = settings.DelaysAcks };
         _repair = new RepairExchange(settings.Broadcast, memory, _broadcasts.Partial, random, Counters, scratch);
         _lookups = new LookupStarter(settings, Counters);
         _records = new RecordExchange(self.Id, settings, incarnation, keys, random, _lookups, Counters) { Told = _told, Plans = self.Plans };
-        _routes = new DirectRouter(self.Id, settings, seen, Counters) { Signer = _signer, Signatures = signatures };
+        _routes = new DirectRouter(self.Id, settings, seen, Counters) { Signer = _signer, Signatures = _signatures };
         _membership = new Membership(self.Id, settings, random, _lookups);
         _seenContacts = new SeenContacts(settings.SeenFlushInterval);
         _strategy = new ActiveStrategy(settings, Counters, _lookups, _records, _routes);
@@ -162,7 +164,10 @@ public sealed partial class PeerComponent
     /// The result. The host must close the link if it is <see cref="FrameVerdict.Malformed"/> or
     /// <see cref="FrameVerdict.Forged"/>.
     /// </returns>
-    public FrameVerdict Receive(Contact from, Frame frame, Instant now, IPeerOutput output)
+    public FrameVerdict Receive(Contact from, Frame frame, Instant now, IPeerOutput output) => Receive(from, frame, isLinkTrusted: false, now, output);
+
+    /// <summary>Processes a frame. A trusted link vouches for its sender as well as a signature does.</summary>
+    internal FrameVerdict Receive(Contact from, Frame frame, bool isLinkTrusted, Instant now, IPeerOutput output)
     {
         ArgumentNullException.ThrowIfNull(from);
         ArgumentNullException.ThrowIfNull(output);
@@ -173,9 +178,12 @@ public sealed partial class PeerComponent
         if (believed is null)
             return FrameVerdict.Forged;
 
-        var verdict = Dispatch(from, believed, now, SignedOnly(output));
+        var verdict = Dispatch(from, believed, isLinkTrusted, now, SignedOnly(output));
         if (verdict == FrameVerdict.Malformed)
             return verdict;
+
+        if (_signatures?.TakeDoubted(now) is { } origin)
+            FetchRecord(origin, from, output);
 
         Counters.FramesReceived++;
         _broadcasts.Heard(from);
@@ -231,7 +239,7 @@ public sealed partial class PeerComponent
                 Failed(failed, now, output);
                 break;
             case SupernodeAnswered answered:
-                _broadcasts.Measured(answered.Supernode, answered.RoundTrip, _neighbours);
+                _broadcasts.Measured(answered.Supernode, answered.RoundTrip, _neighbours, now);
                 break;
             case ContactReturned returned:
                 _repair.Returned(returned.Contact, now);
@@ -312,12 +320,12 @@ public sealed partial class PeerComponent
     /// <summary>Returns an output that holds back messages of this peer until they are signed.</summary>
     private IPeerOutput SignedOnly(IPeerOutput output) => _signer?.Through(output) ?? output;
 
-    private FrameVerdict Dispatch(Contact from, Frame frame, Instant now, IPeerOutput output)
+    private FrameVerdict Dispatch(Contact from, Frame frame, bool isLinkTrusted, Instant now, IPeerOutput output)
     {
         switch (frame)
         {
             case BroadcastFrame broadcast:
-                return Received(_broadcasts.Receive(from, broadcast, _neighbours, now, output), now, output);
+                return Received(_broadcasts.ReceivePayload(from, broadcast, isLinkTrusted, new TreeTurn(_neighbours, now, output)), now, output);
             case AckFrame or OfferFrame or HaveFrame or WantFrame or ServeFrame or DoneFrame:
                 _broadcasts.Receive(from, frame, _neighbours, now, output);
                 break;
@@ -342,6 +350,9 @@ public sealed partial class PeerComponent
             case PongFrame pong:
                 output.Signal(new PingAnswered(from, pong.Request));
                 break;
+            case FindNodeFrame { Request: FindNodeFrame.RecordRequest } find when _told?.Find(find.Target) is { } record:
+                output.Send(from, new FindNodeReplyFrame(find.Request, [record]));
+                break;
             case FindNodeFrame find:
                 if (_strategy.Mesh is null)
                     output.Signal(new QueryReceived(from, find.Request, find.Target, find.Count));
@@ -365,6 +376,13 @@ public sealed partial class PeerComponent
         }
 
         return FrameVerdict.Accepted;
+    }
+
+    /// <summary>Asks a neighbour and the peers around an id for its record. <see cref="ToldContacts"/> keeps the newest that they answer with.</summary>
+    private void FetchRecord(in PeerId id, Contact neighbour, IPeerOutput output)
+    {
+        output.Send(neighbour, new FindNodeFrame(FindNodeFrame.RecordRequest, id, Count: 1));
+        _lookups.Start(LookupPurpose.Maintenance, id, _settings.Kademlia.RefreshWidth, _neighbours, output);
     }
 
     /// <summary>Treats a repaired broadcast like a new one, because other peers may still lack it too.</summary>

@@ -8,7 +8,7 @@ public sealed class PeerCounters
     /// <summary>Valid frames received.</summary>
     public long FramesReceived { get; internal set; }
 
-    /// <summary>Broadcast frames sent. It includes those in <see cref="PayloadsLost"/>.</summary>
+    /// <summary>Broadcast frames sent; here and below, a pack counts once for each of its messages. It includes those in <see cref="PayloadsLost"/>.</summary>
     public long PayloadsSent { get; internal set; }
 
     /// <summary>Broadcast frames received, duplicates included.</summary>
@@ -206,11 +206,11 @@ public sealed class PeerCounters
     /// <summary>Messages refused because they were not signed.</summary>
     public long UnsignedRefused { get; internal set; }
 
-    /// <summary>Counts a message that the memory has refused.</summary>
-    internal void CountRefused(MemoryVerdict verdict)
+    /// <summary>Counts messages that the memory has refused.</summary>
+    internal void CountRefused(MemoryVerdict verdict, int count = 1)
     {
-        TooOld += verdict == MemoryVerdict.TooOld ? 1 : 0;
-        StreamsRefused += verdict == MemoryVerdict.NoRoom ? 1 : 0;
+        TooOld += verdict == MemoryVerdict.TooOld ? count : 0;
+        StreamsRefused += verdict == MemoryVerdict.NoRoom ? count : 0;
     }
 
     /// <summary>Returns a copy that later changes do not affect.</summary>

@@ -66,6 +66,12 @@ public sealed record PeerSettings
     public int MaxNaiveLinks { get; init; } = 128;
 
     /// <summary>
+    /// Whether this peer and its neighbours acknowledge single messages a moment later, several at once. The members of a cluster do:
+    /// over Akka.Remote, an acknowledgement costs as much as the message.
+    /// </summary>
+    internal bool DelaysAcks { get; init; }
+
+    /// <summary>
     /// Adjusts the settings to a peer's address. A peer on a network stores no unsigned records, because anybody could forge
     /// them. A peer that cannot be dialled becomes a leaf and relies on supernodes, whatever strategy the others follow.
     /// </summary>

@@ -14,13 +14,15 @@ internal sealed class LeafDuties(
     private readonly Election _election = new();
     private Candidacy? _candidacy;
     private Instant? _leavingSince;
+    private HashSet<PeerId>? _voters;
+    private Instant _votersDue = Instant.Never;
     private bool _isJoinReported;
 
     /// <summary>The supernodes that the peer relies on.</summary>
     public Attachments Attachments { get; } = new(settings, random);
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline => Instant.Min(Attachments.NextDeadline, _candidacy?.Until ?? Instant.Never);
+    public Instant NextDeadline => Instant.EarliestOf(Attachments.NextDeadline, _votersDue, _candidacy?.Until ?? Instant.Never);
 
     /// <summary>Ends a vote that is due.</summary>
     public void Advance(Instant now, IPeerOutput output)
@@ -176,16 +178,30 @@ internal sealed class LeafDuties(
     }
 
     /// <summary>Detaches from all supernodes because this peer is one now, and tells them and those who look for one.</summary>
-    public void End(AnnounceFrame announce, IPeerOutput output)
+    public void End(AnnounceFrame announce, Instant now, IPeerOutput output)
     {
         foreach (var rival in _election.Rivals.Concat(directory.BootstrapPeers).DistinctBy(contact => contact.Id))
             output.Send(rival, announce);
         foreach (var supernode in Attachments.ToContacts())
             output.Send(supernode, announce);
 
+        _voters = _isJoinReported ? null : [.. _election.Rivals.Concat(directory.BootstrapPeers).Select(contact => contact.Id)];
+        _votersDue = _isJoinReported ? Instant.Never : now + settings.HeartbeatInterval;
         _election.IsOrphan(false, Instant.Zero);
         Attachments.DetachAll(output);
         own.HasNews = true;
+    }
+
+    /// <summary>
+    /// Reports that a peer which was elected while it joined has joined, once those who were told of that have attached to it or have
+    /// had their time. Before, its broadcasts would reach nobody.
+    /// </summary>
+    public void ReportElected(LeafSet leaves, Instant now, IPeerOutput output)
+    {
+        if (_voters is null || (now < _votersDue && !_voters.IsSubsetOf(leaves.All.Where(leaf => leaf.IsPrimary).Select(leaf => leaf.Contact.Id))))
+            return;
+
+        (_voters, _votersDue) = (null, Instant.Never);
         ReportJoined(output);
     }
 

@@ -110,11 +110,12 @@ public sealed class SupernodeComponent
                 break;
             case MeshEntered when _own.Phase == RolePhase.Entering:
                 _supernode.Begin(now, output);
-                _leaf.End(_supernode.Announcement(), output);
+                _leaf.End(_supernode.Announcement(), now, output);
                 break;
         }
 
         Publish(output);
+        _leaf.ReportElected(_supernode.Leaves, now, output);
     }
 
     /// <summary>Does everything that is due.</summary>
@@ -144,6 +145,7 @@ public sealed class SupernodeComponent
         }
 
         Publish(output);
+        _leaf.ReportElected(_supernode.Leaves, now, output);
     }
 
     /// <summary>

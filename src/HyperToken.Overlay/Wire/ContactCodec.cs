@@ -97,7 +97,7 @@ internal static class ContactCodec
 internal static class ContactFrameCodec
 {
     public static Hello ToMessage(HelloFrame hello) =>
-        new() { Contact = ContactCodec.ToRecord(hello.Contact), Versions = { FrameCodec.Version } };
+        new() { Contact = ContactCodec.ToRecord(hello.Contact), Versions = { FrameCodec.Version }, Abilities = (ulong)hello.Abilities };
 
     public static FindNode ToMessage(FindNodeFrame find) => new()
     {
@@ -135,5 +135,5 @@ internal static class ContactFrameCodec
             : null;
 
     public static HelloFrame? FromMessage(Hello message) =>
-        message.Versions.Contains(FrameCodec.Version) && ContactCodec.TryRead(message.Contact, out var contact) ? new HelloFrame(contact) : null;
+        message.Versions.Contains(FrameCodec.Version) && ContactCodec.TryRead(message.Contact, out var contact) ? new HelloFrame(contact) { Abilities = (LinkAbilities)message.Abilities } : null;
 }

@@ -21,6 +21,22 @@ public sealed record HelloFrame(Contact Contact) : Frame
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.Hello;
+
+    /// <summary>What the sender takes over this link.</summary>
+    internal LinkAbilities Abilities { get; init; }
+}
+
+/// <summary>
+/// What a peer takes over a link beyond the frames of version 1. Its contact record cannot say so: older peers pass records on
+/// without the fields that they do not know. The values are on the wire.
+/// </summary>
+[Flags]
+internal enum LinkAbilities : ulong
+{
+    None = 0,
+
+    /// <summary>Several messages in one envelope. Other peers get them one by one.</summary>
+    Packs = 1,
 }
 
 /// <summary>Asks whether the receiver is alive.</summary>
@@ -48,6 +64,9 @@ public sealed record PongFrame(ulong Request) : Frame
 /// <param name="Count">The number of contacts to return, 1 to 255.</param>
 public sealed record FindNodeFrame(ulong Request, PeerId Target, int Count) : Frame
 {
+    /// <summary>The request number that belongs to no lookup, and asks for the newest record of the target itself, which may be a leaf.</summary>
+    internal const ulong RecordRequest = 0;
+
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.FindNode;
 }

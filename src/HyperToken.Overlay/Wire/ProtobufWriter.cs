@@ -1,4 +1,6 @@
+using System.Buffers.Binary;
 using System.Numerics;
+using System.Text;
 
 namespace HyperToken.Overlay.Wire;
 
@@ -9,6 +11,7 @@ namespace HyperToken.Overlay.Wire;
 internal ref struct ProtobufWriter(Span<byte> bytes)
 {
     private const int Varint = 0;
+    private const int Fixed64 = 1;
     private const int LengthDelimited = 2;
 
     private Span<byte> _rest = bytes;
@@ -21,6 +24,30 @@ internal ref struct ProtobufWriter(Span<byte> bytes)
 
     /// <summary>The length of a field with a number below 16 whose content has a length of its own.</summary>
     public static int LengthOfContent(int contentLength) => 1 + LengthOf((ulong)contentLength) + contentLength;
+
+    /// <summary>The length of a field as <see cref="WriteFixed"/> writes it.</summary>
+    public static int LengthOfFixed(ulong number) => number == 0 ? 0 : 1 + sizeof(ulong);
+
+    /// <summary>The length of a field as <see cref="WriteText"/> writes it.</summary>
+    public static int LengthOfText(string text) => LengthOfContent(Encoding.UTF8.GetByteCount(text));
+
+    /// <summary>Writes a field of type fixed64. 0 is left out.</summary>
+    public void WriteFixed(int field, ulong number)
+    {
+        if (number == 0)
+            return;
+
+        Write((ulong)((field << 3) | Fixed64));
+        BinaryPrimitives.WriteUInt64LittleEndian(Take(sizeof(ulong)), number);
+    }
+
+    /// <summary>Writes a field of type string, even an empty one.</summary>
+    public void WriteText(int field, string text)
+    {
+        var length = Encoding.UTF8.GetByteCount(text);
+        BeginField(field, length);
+        Encoding.UTF8.GetBytes(text, Take(length));
+    }
 
     /// <summary>Writes a field of type uint32, uint64 or bool. As usual in protobuf, 0 is left out.</summary>
     public void WriteField(int field, ulong number)

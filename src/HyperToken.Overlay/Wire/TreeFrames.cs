@@ -20,6 +20,9 @@ public sealed record AckFrame(MessageId Id, ushort Height, ushort Load, uint? Re
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.Ack;
+
+    /// <summary>Whether the link may keep the frame for a moment, to send it with others. This is not on the wire.</summary>
+    internal bool MayWait { get; init; }
 }
 
 /// <summary>Tree plan: asks whether the receiver has a message and, if not, whether it would forward it.</summary>

@@ -145,7 +145,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             case Stop or Terminated:
                 CloseAll();
                 break;
-            case BroadcastReceipt:
+            case RelayOutput.Published:
                 GoOn();
                 break;
             case Status.Failure failure:

@@ -1,9 +1,10 @@
 using Akka.Actor;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Relaying;
-using HyperToken.Peers;
+using HyperToken.Publishing;
 
 namespace HyperToken.Relay.Clients;
 
@@ -22,11 +23,11 @@ internal sealed class RelayOutput : IRelayOutput
     /// <summary>Whether the peer is behind, so that clients should send nothing more for now.</summary>
     public bool IsBehind => _unanswered >= MaxUnanswered;
 
-    /// <summary>Publishes a message. The peer answers the relay's actor with a <see cref="BroadcastReceipt"/> or a failure; call <see cref="Answered"/> for either.</summary>
+    /// <summary>Publishes a message. The peer answers the relay's actor with <see cref="Published"/> or a failure; call <see cref="Answered"/> for either.</summary>
     public void Publish(string type, ReadOnlyMemory<byte> payload, string? clientId)
     {
         _unanswered++;
-        _peer.Actor.Tell(new PeerRequests.Broadcast(type, payload) { ClientId = clientId, IsOfRelay = true }, _relay);
+        _peer.Publish(new Published(type, payload, _relay) { ClientId = clientId, IsPatient = true });
     }
 
     /// <summary>Notes that the peer has answered. The question may come from the actor before a crash, so the count never falls below zero.</summary>
@@ -99,6 +100,14 @@ internal sealed class RelayOutput : IRelayOutput
         {
             _relay.Tell(new KeepersNotAsked(number, "The relay's peer does not answer."), ActorRefs.NoSender);
         }
+    }
+
+    /// <summary>A message of the relay or of a client. The relay's actor gets it back when it is on its way.</summary>
+    internal sealed class Published(string type, ReadOnlyMemory<byte> payload, IActorRef relay) : Publication(type, payload), INoSerializationVerificationNeeded
+    {
+        public override void Succeed(EnvelopeBody message, int sentTo) => relay.Tell(this, ActorRefs.NoSender);
+
+        public override void Fail(Exception cause) => relay.Tell(new Status.Failure(cause), ActorRefs.NoSender);
     }
 
     /// <summary>A message for another relay has arrived, or got lost.</summary>

@@ -12,7 +12,7 @@ internal sealed class Traffic
 
     public long PayloadFramesSent => _frames[(int)FrameKind.Broadcast];
 
-    /// <summary>Payloads sent. A chunk of a large one counts as its share.</summary>
+    /// <summary>Payloads sent. A chunk of a large one counts as its share, and a pack as its messages.</summary>
     public double PayloadsSent { get; private set; }
 
     /// <summary>The part of <see cref="PayloadsSent"/> that was sent on request for repair.</summary>
@@ -94,7 +94,7 @@ internal sealed class Traffic
         DeliveredTwice += other.DeliveredTwice;
     }
 
-    private static double ShareOf(BroadcastFrame frame) => frame.Envelope.TryOpen(out var body) ? 1.0 / body.ChunkCount : 1;
+    private static double ShareOf(BroadcastFrame frame) => frame.Envelope.TryOpen(out var body) ? 1.0 / body.ChunkCount : frame.Envelope.Count;
 
     private static long Sum(long[] counts, FrameUse use)
     {

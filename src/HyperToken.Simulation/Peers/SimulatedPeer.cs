@@ -164,7 +164,7 @@ internal sealed partial class SimulatedPeer : IPeerOutput
             _worker.Traffic.Sent(frame);
         if (frame is BroadcastFrame broadcast)
         {
-            PayloadsSent++;
+            PayloadsSent += broadcast.Envelope.Count;
             _world.Watch?.Sent(receiver, broadcast);
         }
 
@@ -365,12 +365,12 @@ internal sealed partial class SimulatedPeer : IPeerOutput
             Publish(number, now);
     }
 
-    private FanOutLoad Load => new(Links: 0, FullLinks: 0, _peer!.Peer.OwnUnacknowledged) { IsWindowFull = _peer.Peer.IsWindowFull };
+    private FanOutLoad Load => new(Links: 0, FullLinks: 0, _peer!.Peer.OwnUnacknowledged) { IsWindowFull = !_peer.Peer.HasRoomToPack };
 
     private void Publish(int number, Instant now)
     {
         _world.Deliveries!.Published(number, Index, now);
-        _peer!.Broadcast(DeliveryLog.TypeOf(number), _world.PayloadOf(number), now);
+        _peer!.BroadcastPacked(DeliveryLog.TypeOf(number), _world.PayloadOf(number), now);
     }
 
     /// <summary>
@@ -382,7 +382,7 @@ internal sealed partial class SimulatedPeer : IPeerOutput
         var micros = MicrosOf(frame, bandwidth);
         var wait = Math.Max(0, _sendingUntil - ready.Micros);
         _sendingUntil = ready.Micros + wait + micros;
-        if (FrameCodec.LengthOf(frame) > LargeFrameBytes)
+        if (FrameCodec.LengthOf(frame) > LargeFrameBytes && frame is not BroadcastFrame { Envelope.IsPack: true })
         {
             _largeMicros = micros;
             return new Instant(_sendingUntil);

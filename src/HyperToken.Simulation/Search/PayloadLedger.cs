@@ -40,26 +40,26 @@ internal sealed class PayloadLedger : IPayloadWatch
     /// <summary>Returns the bootstrap peers that a peer had at its last start.</summary>
     public IReadOnlyList<Contact> SeedsOf(int peer) => _seeds[peer] ?? [];
 
-    void IPayloadWatch.Sent(int receiver, BroadcastFrame frame) => Interlocked.Increment(ref _sent[CellOf(receiver, frame)]);
+    void IPayloadWatch.Sent(int receiver, BroadcastFrame frame) => Count(_sent, receiver, frame);
 
-    void IPayloadWatch.Lost(int receiver, BroadcastFrame frame) => Interlocked.Increment(ref _lost[CellOf(receiver, frame)]);
+    void IPayloadWatch.Lost(int receiver, BroadcastFrame frame) => Count(_lost, receiver, frame);
 
     void IPayloadWatch.Arrived(int receiver, BroadcastFrame frame, bool isUp, Instant now)
     {
-        var number = NumberOf(frame);
-        _arrived[Cell(receiver, number)]++;
-        if (isUp && _world.Deliveries!.Micros(receiver, number) == 0 && _world.Deliveries.OriginOf(number) != receiver)
+        Count(_arrived, receiver, frame);
+        if (isUp && NumbersIn(frame).Any(number => _world.Deliveries!.Micros(receiver, number) == 0 && _world.Deliveries.OriginOf(number) != receiver))
             Interlocked.Increment(ref _undelivered);
     }
 
     void IPayloadWatch.Joins(int peer, IReadOnlyList<Contact> seeds) => _seeds[peer] = seeds;
 
-    private static int NumberOf(BroadcastFrame frame) =>
-        frame.Envelope.TryOpen(out var body)
-            ? DeliveryLog.NumberOf(body)
-            : throw new InvalidOperationException("A peer sent an envelope that cannot be opened.");
+    private static IEnumerable<int> NumbersIn(BroadcastFrame frame) => frame.Envelope.OpenAll().Select(DeliveryLog.NumberOf);
 
-    private int CellOf(int peer, BroadcastFrame frame) => Cell(peer, NumberOf(frame));
+    private void Count(int[] copies, int peer, BroadcastFrame frame)
+    {
+        foreach (var number in NumbersIn(frame))
+            Interlocked.Increment(ref copies[Cell(peer, number)]);
+    }
 
     private int Cell(int peer, int number) => (peer * _broadcasts) + number;
 }

@@ -92,7 +92,7 @@ public sealed class PipeStopTests : PipeTestKit
     }
 
     [Fact]
-    public async Task A_peer_that_leaves_should_have_sent_what_waited_for_its_signature()
+    public async Task A_peer_that_leaves_should_have_sent_what_was_published_before()
     {
         const int Messages = 50;
         using var keys = KeyPair.Generate();

@@ -197,10 +197,11 @@ public sealed class StreamLinkTests : PipeTestKit
         Assert.InRange(sent - report.Traffic.Dropped, 11, 20 + 11 + 11 + 11 + 1);
 
         // As it drains, the rest comes.
-        for (var i = 0; i < sent - report.Traffic.Dropped; i++)
+        for (var left = sent - report.Traffic.Dropped; left > 0;)
         {
-            var arrived = await stuck.ExpectMsgAsync<PeerActor.FrameArrived>(Patience);
-            receiver.Taken(arrived.Bytes, Instant.Zero);
+            var arrived = await stuck.ExpectMsgAsync<PeerActor.FramesArrived>(Patience);
+            Array.ForEach(arrived.Frames, frame => receiver.Taken(frame, Instant.Zero));
+            left -= arrived.Frames.Length;
         }
 
         await AwaitAssertAsync(() => Assert.Equal(0, sender.Report().QueuedFrames), Patience);

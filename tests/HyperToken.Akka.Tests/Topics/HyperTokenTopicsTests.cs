@@ -116,7 +116,7 @@ public sealed class HyperTokenTopicsTests : LiveTestKit
         {
             var payload = new Overlay.Topics.TopicMessage("topic", content.Identifier, "", content.ToBinary(text), Sender: "").ToPayload();
             var body = new EnvelopeBody(PeerId.Derive(1, 9), Incarnation: 1, sequence, CreatedMicros: 0, Overlay.Topics.TopicMessage.MessageType, payload);
-            topics.Actor.Tell(new MessageReceived(body.Id, body, Hops: 1));
+            topics.Actor.Tell(new MessagesReceived([(body, Hops: 1)]));
         }
     }
 

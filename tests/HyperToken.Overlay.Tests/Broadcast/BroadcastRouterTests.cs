@@ -144,7 +144,7 @@ public sealed class BroadcastRouterTests
     public void A_payload_above_the_limit_should_be_refused()
     {
         Assert.Equal(ReceiveOutcome.Delivered, Receive(Frame(Body(Ids.Of(50), 1, payloadBytes: 100))));
-        Assert.Equal(ReceiveOutcome.Malformed, Receive(Frame(Body(Ids.Of(50), 2, payloadBytes: 101))));
+        Assert.Equal(ReceiveOutcome.Refused, Receive(Frame(Body(Ids.Of(50), 2, payloadBytes: 101))));
         Assert.Equal(1, _counters.Refused);
         Assert.Single(_output.Delivered);
     }

@@ -69,9 +69,19 @@ public sealed class PublishWindowTests
     public void It_should_recover_when_the_way_has_become_longer()
     {
         Acknowledge(100, millis: 20, underWay: 1000);
-        Acknowledge(500, millis: 400, underWay: 1000);
+        Acknowledge(500, millis: 700, underWay: 1000);
 
         Assert.True(_window.Size > 16);
+    }
+
+    [Fact]
+    public void The_usual_lateness_of_a_busy_machine_should_not_shrink_it()
+    {
+        Acknowledge(100, millis: 1, underWay: 1000);
+        var size = _window.Size;
+        Acknowledge(20, millis: 300, underWay: 1000);
+
+        Assert.InRange(_window.Size, size, size + 1);
     }
 
     /// <summary>Messages that are published one after the other, each as soon as the one before it is acknowledged.</summary>

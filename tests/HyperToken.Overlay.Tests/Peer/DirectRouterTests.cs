@@ -204,7 +204,8 @@ public sealed class DirectRouterTests
     public void A_payload_above_the_limit_should_be_refused()
     {
         var body = Body(Self) with { Payload = new byte[Settings.Broadcast.MaxPayloadBytes + 1] };
-        Assert.False(Receive(2000, new RouteFrame(body.Id, Self, 5, Envelope.Seal(body))));
+        Receive(2000, new RouteFrame(body.Id, Self, 5, Envelope.Seal(body)));
+        Assert.Empty(_output.Delivered);
     }
 
     [Fact]

@@ -91,7 +91,9 @@ internal sealed class FrameWriter
         {
             var frame = frames[i];
             unflushed += LengthBytes + frame.Length;
-            if (unflushed <= _flushBytes)
+
+            // Each flush is a message of the connection, so a pack goes in one piece.
+            if (unflushed <= _flushBytes || frame.Envelope?.IsPack == true)
             {
                 WriteWhole(frame);
             }

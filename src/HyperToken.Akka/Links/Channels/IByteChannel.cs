@@ -11,6 +11,9 @@ internal interface IByteChannel : IAttachment
     /// <summary>A name for the other side before its id is known, such as its address. For actors and logs.</summary>
     string RemoteName { get; }
 
+    /// <summary>Whether the connection vouches for the other side's bytes as well as a signature would.</summary>
+    bool IsTrusted => false;
+
     /// <summary>Brings what the other side writes.</summary>
     PipeReader Input { get; }
 

@@ -21,6 +21,7 @@ internal sealed class TrackedBroadcast
     private int _expected = NotPublished;
     private int _delivered;
     private int _killed;
+    private volatile bool _hasLeft;
 
     /// <param name="peers">How many peers have been started; later ones are not expected to receive it.</param>
     public TrackedBroadcast(int peers) => _deliveredAt = new long[peers];
@@ -94,7 +95,11 @@ internal sealed class TrackedBroadcast
         CompleteIfEverywhere();
     }
 
-    public void Sent() => Interlocked.Increment(ref _underWay);
+    public void Sent()
+    {
+        Interlocked.Increment(ref _underWay);
+        _hasLeft = true;
+    }
 
     public void Received()
     {
@@ -126,7 +131,8 @@ internal sealed class TrackedBroadcast
 
     private void OneLess()
     {
-        if (Interlocked.Decrement(ref _underWay) == 0)
+        // The publisher's call may return while the message still waits for its pack to leave.
+        if (Interlocked.Decrement(ref _underWay) == 0 && (_hasLeft || Expected == 0))
             _quiet.TrySetResult();
     }
 }

@@ -23,7 +23,9 @@ internal sealed class OwnChunks
     private readonly Queue<OwnLargeMessage> _waiting = new();
     private readonly Dictionary<MessageId, OwnLargeMessage> _messages = [];
     private readonly List<OwnLargeMessage> _progressed = [];
-    private readonly PublishWindow _window = new(FirstWindow, LargestWindow);
+
+    // Late chunks mean that the peer's own connection is full, where they also delay its small messages.
+    private readonly PublishWindow _window = new(FirstWindow, LargestWindow) { Slack = TimeSpan.FromMilliseconds(250) };
     private int _underWay;
     private long _waitingBytes;
 

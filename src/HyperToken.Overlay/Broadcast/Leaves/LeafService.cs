@@ -62,14 +62,14 @@ internal sealed class LeafService
         // Count messages, not requests: each request names one message, and after a crash a leaf may request every message that is
         // published.
         _budget.Renew(now);
-        if (_memory.Find(id) is not { } held || !_budget.TrySend(leaf.Id, held.Envelope.Length))
+        if (_memory.Find(id) is not { } held || !_budget.TrySend(leaf.Id, held.Envelope.Length) || !_memory.MayPassOn(held))
         {
             _counters.ServesRefused++;
             return;
         }
 
-        _counters.Served++;
-        _counters.PayloadsSent++;
+        _counters.Served += held.Count;
+        _counters.PayloadsSent += held.Count;
         output.Send(leaf, PayloadOf(held, now));
     }
 

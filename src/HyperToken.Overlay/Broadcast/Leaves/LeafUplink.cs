@@ -50,7 +50,7 @@ internal sealed class LeafUplink
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
     /// <summary>The number of messages that no supernode has acknowledged.</summary>
-    public int Count => _waiting.Count;
+    public int Count { get; private set; }
 
     /// <summary>
     /// The number of messages that a supernode is expected to acknowledge. After two silent ones this leaf is probably cut off, so its next
@@ -77,6 +77,7 @@ internal sealed class LeafUplink
 
         var handed = new Handed(held, now + reachLimit);
         _waiting.Add(handed);
+        Count += held.Count;
         Send(handed, neighbours, now, output);
         NextDeadline = Instant.Min(NextDeadline, handed.DueAt);
         return handed.To is null ? 0 : 1;
@@ -94,7 +95,7 @@ internal sealed class LeafUplink
 
         // Measure only if this supernode was asked once. Otherwise it is unclear which copy it acknowledges.
         if (handed.AskedAt(from) is { } askedAt)
-            _timeouts.Measured(from, now - askedAt, neighbours.Table);
+            _timeouts.Measured(from, now - askedAt, neighbours.Table, now);
 
         if (handed.ReachDue is not { } due)
             Remove(handed, now);
@@ -142,6 +143,7 @@ internal sealed class LeafUplink
 
         (HeldMessage, TimeSpan?)[] taken = [.. _waiting.Select(handed => (handed.Held, handed.ReachDue - now))];
         _waiting.Clear();
+        Count = 0;
         return taken;
     }
 
@@ -186,7 +188,7 @@ internal sealed class LeafUplink
 
     private void Remove(Handed handed, Instant now)
     {
-        _waiting.Remove(handed);
+        Count -= _waiting.Remove(handed) ? handed.Held.Count : 0;
         _chunks.Settled(handed.Held, now);
     }
 
@@ -214,7 +216,7 @@ internal sealed class LeafUplink
 
     private void GiveUp(Handed handed, Instant now, IPeerOutput output)
     {
-        _counters.HandInsGivenUp += handed.IsHandedIn ? 0 : 1;
+        _counters.HandInsGivenUp += handed.IsHandedIn ? 0 : handed.Held.Count;
         if (handed.ReachDue is not null)
             output.Signal(new ReachKnown(handed.Held.WholeId, handed.IsHandedIn ? 1 : 0, IsComplete: false));
 
@@ -233,7 +235,7 @@ internal sealed class LeafUplink
 
         handed.Asks(to, now);
         handed.DueAt = Earlier(now + _timeouts.Of(to, neighbours), handed.ReachDue);
-        _counters.PayloadsSent++;
+        _counters.PayloadsSent += handed.Held.Count;
         var header = new HopHeader(handed.Held.Id, BroadcastPlan.Supernode, MaxHops - 1, 1, PeerId.Bits, handed.ReachDue is not null, handed.Held.AgeToTell(now));
         output.Send(to, new BroadcastFrame(header, handed.Held.Envelope));
     }

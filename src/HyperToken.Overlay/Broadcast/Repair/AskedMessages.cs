@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Broadcast.Repair;
 
@@ -77,6 +78,16 @@ internal sealed class AskedMessages
 
         DropSettled();
         return true;
+    }
+
+    /// <summary>Spares a neighbour the blame for messages that it has sent and that this peer, unlike it, does not accept.</summary>
+    public void Excuse(in StreamId stream, SequenceRange messages)
+    {
+        for (var sequence = messages.First; sequence <= messages.Last; sequence++)
+        {
+            if (_open?.Messages.GetValueOrDefault((stream, sequence)) is { PromisedBy: not null } asked)
+                _open.Messages[(stream, sequence)] = asked with { PromisedBy = null };
+        }
     }
 
     /// <summary>Removes the requests that have timed out.</summary>

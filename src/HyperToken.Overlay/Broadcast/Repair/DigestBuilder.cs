@@ -131,11 +131,11 @@ internal sealed class DigestBuilder
             }
 
             (youngest, oldest) = (Math.Min(youngest, age), Math.Max(oldest, age));
-            var sequence = message.Sequence;
-            if (_ranges.Count > 0 && _ranges[^1].Last + 1 == sequence)
-                _ranges[^1] = _ranges[^1] with { Last = sequence };
+            var range = message.Envelope.Range;
+            if (_ranges.Count > 0 && _ranges[^1].Last + 1 == range.First)
+                _ranges[^1] = _ranges[^1] with { Last = range.Last };
             else
-                _ranges.Add(new SequenceRange(sequence, sequence));
+                _ranges.Add(range);
         }
 
         Close(messages[0].Stream, youngest, oldest);

@@ -1,4 +1,6 @@
 using HyperToken.Overlay.Broadcast.Chunks;
+using HyperToken.Overlay.Broadcast.Packs;
+using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
 
@@ -12,7 +14,7 @@ namespace HyperToken.Overlay.Broadcast.Repair;
 public sealed class MessageMemory
 {
     /// <summary>
-    /// The number of messages to keep in a flood: more than 20,000 messages a second. The others would be gone after a few seconds too, and
+    /// The number of envelopes to keep in a flood: more than 20,000 of them a second. The others would be gone after a few seconds too, and
     /// keeping them for so long slows the peer down.
     /// </summary>
     private const int MaxInFlood = 10_000;
@@ -53,7 +55,7 @@ public sealed class MessageMemory
     public TimeSpan Keeps => _settings.Window;
 
     /// <summary>The number of messages kept.</summary>
-    public int Count => _window.Count;
+    public int Count { get; private set; }
 
     /// <summary>The total length of the kept envelopes in bytes.</summary>
     public long Bytes { get; private set; }
@@ -70,6 +72,12 @@ public sealed class MessageMemory
         get => _counters ??= new PeerCounters();
         set => _counters = value;
     }
+
+    /// <summary>Checks who wrote the messages of others, or null if nobody signs. It belongs to that peer, too.</summary>
+    internal SignatureChecks? Signatures { get; set; }
+
+    /// <summary>The peer's own messages that have not left yet, or null before the first. They are here to outlive a crash of the peer.</summary>
+    internal OpenPack? Unsent { get; set; }
 
     /// <summary>The time at which the peer was started, or null. Earlier messages are not meant for it.</summary>
     internal Instant? StartedAt { get; set; }
@@ -101,17 +109,20 @@ public sealed class MessageMemory
     /// </summary>
     public IReadOnlyList<Envelope> Recent()
     {
-        var recent = new List<Envelope>(_window.Count);
+        var recent = new List<Envelope>(Count);
         var large = new Dictionary<(StreamId, ulong), PartialMessage>();
         for (var i = 0; i < _window.Count; i++)
         {
             var envelope = Envelope.FromWire(_window[i].Envelope.Bytes);
-            if (_window[i].Form == MessageForm.Whole)
+            if (_window[i].Count > 1)
+                recent.AddRange(envelope.OpenAll().Select(message => Envelope.Seal(message with { Proof = null })));
+            else if (_window[i].Form is MessageForm.Whole or MessageForm.Unchecked)
                 recent.Add(envelope);
             else if (_window[i].Form == MessageForm.Chunk && envelope.TryOpen(out var chunk) && TryJoin(large, chunk) is { } whole)
                 recent.Add(Envelope.Seal(whole));
         }
 
+        recent.AddRange(Unsent?.Messages.Select(Envelope.Seal) ?? []);
         return recent;
     }
 
@@ -132,31 +143,63 @@ public sealed class MessageMemory
         if (body.Sequence >= EnvelopeBody.FirstDirectSequence)
             throw new ArgumentException("The message has a target, so it is not a broadcast.", nameof(body));
 
+        return TryHold(envelope, [body], now, out held, toldAge);
+    }
+
+    /// <summary>The same for a pack. Its first message decides for all, so call <see cref="HasPartOf"/> before.</summary>
+    internal MemoryVerdict TryHold(Envelope envelope, ReadOnlySpan<EnvelopeBody> messages, Instant now, out HeldMessage? held, TimeSpan toldAge = default)
+    {
         Expire(now);
         held = _window.Find(envelope.Id);
         if (held is not null)
             return MemoryVerdict.Known;
 
-        // Count the age from before the request. A repaired message then expires at the same time everywhere, and cannot circulate
-        // forever between peers that repair each other.
-        var age = Asked.TryTake(envelope.Stream, body.Sequence, Scores, now, out var bornAt) ? now - bornAt : TimeSpan.Zero;
-        var verdict = Take(envelope.Stream, body, CoarseTime.Of(now));
-        if (verdict == MemoryVerdict.New)
-            held = Keep(new HeldMessage(envelope, now, age + ToldIn > toldAge ? age : toldAge - ToldIn) { Form = FormOf(body) });
+        var (stream, time) = (envelope.Stream, CoarseTime.Of(now));
+        var age = EndRequests(stream, messages, now);
+        var verdict = Take(stream, messages[0], time);
+        if (verdict != MemoryVerdict.New)
+            return verdict;
 
+        foreach (var message in messages[1..])
+            Take(stream, message, time);
+
+        held = Keep(new HeldMessage(envelope, now, age + ToldIn > toldAge ? age : toldAge - ToldIn) { Form = FormOf(messages[0]) });
         return verdict;
     }
 
-    /// <summary>Keeps a new message of this peer. Its stream gets a place even if those of others have taken all.</summary>
-    internal HeldMessage HoldOwn(Envelope envelope, EnvelopeBody body, Instant now)
+    /// <summary>Whether some messages of a pack are missing and others are not, as when a peer that knows no packs has sent a few of them.</summary>
+    internal bool HasPartOf(Envelope pack) =>
+        TryNextMissing(pack.Stream, pack.Range.First, pack.Range.Last, onlyLater: false, out var missing) && missing != pack.Range;
+
+    /// <summary>Keeps new messages of this peer. Their stream gets a place even if those of others have taken all.</summary>
+    internal HeldMessage HoldOwn(Envelope envelope, ReadOnlySpan<EnvelopeBody> messages, Instant now)
     {
-        if (TryHold(envelope, body, now, out var held) == MemoryVerdict.NoRoom)
+        if (TryHold(envelope, messages, now, out var held) == MemoryVerdict.NoRoom)
         {
             _streams.AddBeyond(envelope.Stream);
-            TryHold(envelope, body, now, out held);
+            TryHold(envelope, messages, now, out held);
         }
 
         return held!;
+    }
+
+    /// <summary>Whether other peers may get a kept message. This checks its signature if that was postponed.</summary>
+    internal bool MayPassOn(HeldMessage held)
+    {
+        if (held.Form == MessageForm.Unchecked)
+        {
+            held.Form = Signatures!.IsGenuine(held.Envelope, held.Envelope.OpenAll()) ? MessageForm.Whole : MessageForm.Forged;
+            held.Envelope.DropContent();
+        }
+
+        return held.Form != MessageForm.Forged;
+    }
+
+    /// <summary>Records a message as received without keeping it, so that repair does not ask for it again.</summary>
+    internal void Skip(in StreamId stream, EnvelopeBody message, Instant now)
+    {
+        EndRequests(stream, [message], now);
+        Take(stream, message, CoarseTime.Of(now));
     }
 
     /// <summary>Records that a large message has arrived in chunks.</summary>
@@ -226,6 +269,22 @@ public sealed class MessageMemory
         return message.Missing == 0 ? message.ToWhole() : null;
     }
 
+    /// <summary>
+    /// Ends the requests for messages that have arrived, and returns their age by the digest that listed them. With it, a repaired
+    /// message expires at the same time everywhere, and cannot circulate forever between peers that repair each other.
+    /// </summary>
+    private TimeSpan EndRequests(in StreamId stream, ReadOnlySpan<EnvelopeBody> messages, Instant now)
+    {
+        var age = TimeSpan.Zero;
+        foreach (var message in messages)
+        {
+            if (Asked.TryTake(stream, message.Sequence, Scores, now, out var bornAt))
+                age = now - bornAt;
+        }
+
+        return age;
+    }
+
     private MemoryVerdict Take(in StreamId stream, EnvelopeBody body, CoarseTime now)
     {
         var place = _streams.Find(stream);
@@ -255,20 +314,26 @@ public sealed class MessageMemory
     private HeldMessage Keep(HeldMessage message)
     {
         _window.Add(message);
+        Count += message.Count;
         Bytes += message.Envelope.Length;
         message.Envelope.DropContent();
         var max = _window.Count > MaxInFlood && message.ReceivedAt - _window[^MaxInFlood].ReceivedAt < FloodSpan ? MaxInFlood : _settings.MaxMessages;
-        while (_window.Count > Math.Min(max, _settings.MaxMessages) || (Bytes > _settings.MaxBytes && _window.Count > 1))
+        while (_window.Count > 1 && (_window.Count > max || Count > _settings.MaxMessages || Bytes > _settings.MaxBytes))
         {
             _forgottenUntil = _window[0].ReceivedAt;
+            Counters.ForgottenEarly += _window[0].Count;
             RemoveOldest();
-            Counters.ForgottenEarly++;
         }
 
         return message;
     }
 
-    private void RemoveOldest() => Bytes -= _window.RemoveOldest().Envelope.Length;
+    private void RemoveOldest()
+    {
+        var oldest = _window.RemoveOldest();
+        Count -= oldest.Count;
+        Bytes -= oldest.Envelope.Length;
+    }
 }
 
 /// <summary>The result of checking a message against a <see cref="MessageMemory"/>.</summary>

@@ -164,7 +164,10 @@ public sealed class HeldMessage
     public Instant ReceivedAt { get; }
 
     /// <summary>Whether the message is whole, a part of a large one, or a copy of one.</summary>
-    internal MessageForm Form { get; init; }
+    internal MessageForm Form { get; set; }
+
+    /// <summary>The number of messages: more than one for a pack.</summary>
+    internal int Count => Envelope.Count;
 
     /// <summary>Whether the message is a part of a large one.</summary>
     internal bool IsChunk => Form is MessageForm.Chunk or MessageForm.Parity;
@@ -198,6 +201,7 @@ public sealed class HeldMessage
         MessageForm.Chunk => (abilities & PlanSet.Chunks) != 0,
         MessageForm.Parity => (abilities & PlanSet.Parity) != 0,
         MessageForm.Copy => (abilities & PlanSet.Chunks) == 0,
+        MessageForm.Forged => false,
         _ => true,
     };
 
@@ -234,6 +238,12 @@ internal enum MessageForm : byte
 
     /// <summary>It is a parity chunk of a large message.</summary>
     Parity,
+
+    /// <summary>It came whole from its origin over a trusted link. Its signature has to be checked before another peer gets it.</summary>
+    Unchecked,
+
+    /// <summary>That check has failed. Others would take this peer for the forger, so they do not get it.</summary>
+    Forged,
 }
 
 /// <summary>The neighbours that are being sent a digest of the whole window, or were lately.</summary>

@@ -149,18 +149,18 @@ internal sealed class RepairExchange
         for (var place = 0; place < _memory.Window.Count; place++)
         {
             var message = _memory.Window[place];
-            if (!wanted.Contains(message.Stream, message.Sequence))
+            if (!wanted.AnyIn(message.Envelope))
                 continue;
 
-            if (_budget.TrySend(from.Id, message.Envelope.Length))
+            if (_budget.TrySend(from.Id, message.Envelope.Length) && _memory.MayPassOn(message))
             {
-                _counters.Served++;
-                _counters.PayloadsSent++;
+                _counters.Served += message.Count;
+                _counters.PayloadsSent += message.Count;
                 output.Send(from, new BroadcastFrame(message.ForRepair(now), message.Envelope));
             }
             else
             {
-                _counters.ServesRefused++;
+                _counters.ServesRefused += message.Count;
             }
         }
     }

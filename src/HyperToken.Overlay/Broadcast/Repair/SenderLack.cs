@@ -138,7 +138,7 @@ internal sealed class SenderLack
 
         for (var i = places.First; i < places.End; i++)
         {
-            if (AscendingRanges.Contains(streams[i].Ranges, message.Sequence))
+            if (AscendingRanges.Overlap(streams[i].Ranges, message.Envelope.Range))
                 return true;
         }
 
@@ -191,19 +191,19 @@ internal sealed class AnsweredLacks(TimeSpan interval)
 /// <summary>Searches ascending sequence ranges.</summary>
 internal static class AscendingRanges
 {
-    /// <summary>Whether one of the ascending ranges contains a sequence number.</summary>
-    public static bool Contains(IReadOnlyList<SequenceRange> ranges, ulong sequence)
+    /// <summary>Whether one of the ascending ranges contains any of these numbers.</summary>
+    public static bool Overlap(IReadOnlyList<SequenceRange> ranges, SequenceRange numbers)
     {
         var (low, high) = (0, ranges.Count);
         while (low < high)
         {
             var middle = (low + high) / 2;
-            if (ranges[middle].Last < sequence)
+            if (ranges[middle].Last < numbers.First)
                 low = middle + 1;
             else
                 high = middle;
         }
 
-        return low < ranges.Count && ranges[low].First <= sequence;
+        return low < ranges.Count && ranges[low].First <= numbers.Last;
     }
 }

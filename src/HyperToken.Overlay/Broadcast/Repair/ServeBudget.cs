@@ -97,6 +97,6 @@ internal readonly struct WantedMessages
         return new WantedMessages(streams);
     }
 
-    public bool Contains(in StreamId stream, ulong sequence) =>
-        _streams.TryGetValue(stream, out var ranges) && AscendingRanges.Contains(ranges, sequence);
+    public bool AnyIn(Envelope envelope) =>
+        _streams.TryGetValue(envelope.Stream, out var ranges) && AscendingRanges.Overlap(ranges, envelope.Range);
 }

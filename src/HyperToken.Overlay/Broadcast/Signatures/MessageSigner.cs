@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using HyperToken.Overlay.Broadcast.Chunks;
-using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Broadcast.Packs;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Records;
@@ -9,8 +9,8 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast.Signatures;
 
 /// <summary>
-/// Signs this peer's messages. Verifying a signature takes longer than everything else that a peer does with a message. So a peer
-/// that says much signs many messages at once: after a burst, its messages wait for up to <see cref="Wait"/> and share a signature.
+/// Signs this peer's messages. Verifying a signature takes longer than everything else that a peer does with a message. So messages
+/// share signatures: broadcasts as a pack, and messages for one peer by waiting for each other while earlier ones are under way.
 /// </summary>
 internal sealed class MessageSigner(KeyPair keys)
 {
@@ -34,20 +34,12 @@ internal sealed class MessageSigner(KeyPair keys)
     /// <summary>The number of messages that wait to be signed.</summary>
     public int Waiting => _unsigned.Count;
 
-    /// <summary>Signs the messages that still waited for it when an earlier run of this peer crashed, so that others can fetch them.</summary>
-    public void Recover(MessageWindow kept)
-    {
-        for (var i = 0; i < kept.Count; i++)
-        {
-            if (kept[i].Envelope.AwaitsSignature)
-                _unsigned.Add(kept[i].Envelope);
-        }
+    /// <summary>Signs a pack, a single broadcast or a chunk at once.</summary>
+    public MessageProof Prove(EnvelopeBody[] messages) => messages is [{ Chunk: not null } chunk]
+        ? ProofOf(chunk)
+        : new MessageProof(keys.Point, keys.Sign(MessageProof.SignedBytes(Pack.TreeOf(messages).Root.Span)));
 
-        if (Waiting > 0)
-            SignWaiting();
-    }
-
-    /// <summary>Encodes a message of this peer, and signs it now or later.</summary>
+    /// <summary>Encodes a message for one peer, and signs it now or later.</summary>
     /// <param name="body">The message, or a chunk of a large one.</param>
     /// <param name="mayWait">Whether the message may wait for others. Until then, <see cref="Through"/> holds back its frames.</param>
     /// <param name="now">The current time.</param>
@@ -96,15 +88,9 @@ internal sealed class MessageSigner(KeyPair keys)
 
     private void Sign(IPeerOutput output)
     {
-        SignWaiting();
-        _outbox.Flush(output);
-    }
-
-    private void SignWaiting()
-    {
         var hashes = new byte[Waiting * HashTree.HashBytes];
         for (var i = 0; i < Waiting; i++)
-            _unsigned[i].Hash(hashes.AsSpan(i * HashTree.HashBytes));
+            _unsigned[i].Hash(_unsigned[i].OpenAll(), hashes.AsSpan(i * HashTree.HashBytes));
 
         var tree = new HashTree(hashes);
         var signature = keys.Sign(MessageProof.SignedBytes(tree.Root.Span));
@@ -113,6 +99,7 @@ internal sealed class MessageSigner(KeyPair keys)
 
         _unsigned.Clear();
         NextDeadline = Instant.Never;
+        _outbox.Flush(output);
     }
 
     /// <summary>All chunks of a large message have the same signature.</summary>
@@ -139,7 +126,7 @@ internal sealed class MessageSigner(KeyPair keys)
 
         public void Send(Contact to, Frame frame)
         {
-            if (frame is BroadcastFrame { Envelope.AwaitsSignature: true } or RouteFrame { Envelope.AwaitsSignature: true })
+            if (frame is RouteFrame { Envelope.AwaitsSignature: true })
                 _waiting.Enqueue((to, frame));
             else
                 Output.Send(to, frame);

@@ -19,8 +19,13 @@ internal sealed class SignatureChecks(ToldContacts told, SignaturePolicy policy,
     /// <summary>Half of the number of remembered origins. When the newer half is full, the older one is dropped.</summary>
     private const int HalfCapacity = 512;
 
+    /// <summary>Anybody can send unsigned messages in the name of others, and must not cause many lookups by that.</summary>
+    private static readonly TimeSpan DoubtInterval = TimeSpan.FromSeconds(1);
+
     private Dictionary<PeerId, Author> _recent = [];
     private Dictionary<PeerId, Author> _earlier = [];
+    private PeerId? _doubted;
+    private Instant _nextDoubt;
 
     /// <summary>
     /// Whether the sender of a faulty message is to blame for it. Peers of version 0.1 and those that have turned signatures off pass on what
@@ -28,26 +33,53 @@ internal sealed class SignatureChecks(ToldContacts told, SignaturePolicy policy,
     /// </summary>
     public static bool IsToBlame(Contact sender) => sender.Plans.HasFlag(PlanSet.Signatures);
 
-    /// <summary>Checks a message.</summary>
+    /// <summary>
+    /// Whether a message that came over a trusted link may be delivered before its signature is checked. The link vouches only for the
+    /// sender's own messages.
+    /// </summary>
+    public bool MayPostpone(Contact from, EnvelopeBody body) =>
+        policy == SignaturePolicy.On && body is { Proof: not null, Chunk: null } && body.Origin == from.Id;
+
+    /// <summary>Checks a message or a pack.</summary>
     /// <param name="from">The peer that has sent or forwarded it.</param>
-    /// <param name="envelope">The message as it came.</param>
-    /// <param name="body">Its content.</param>
-    public SignatureVerdict Check(Contact from, Envelope envelope, EnvelopeBody body)
+    /// <param name="envelope">The envelope as it came.</param>
+    /// <param name="messages">Its content.</param>
+    public SignatureVerdict Check(Contact from, Envelope envelope, params ReadOnlySpan<EnvelopeBody> messages)
     {
-        if (body.Proof is not { } proof)
-        {
-            if (policy == SignaturePolicy.On && !Signs(body))
-                return SignatureVerdict.Accepted;
+        if (messages[0].Proof is not null)
+            return IsGenuine(envelope, messages) ? SignatureVerdict.Accepted : IsToBlame(from) ? SignatureVerdict.Forged : SignatureVerdict.Refused;
 
-            counters.UnsignedRefused++;
-            return SignatureVerdict.Refused;
-        }
-
-        if (Find(body.Origin, proof) is { } author && author.IsGenuine(envelope, body, proof, counters))
+        told.Met(from);
+        if (policy == SignaturePolicy.On && !Signs(messages[0]))
             return SignatureVerdict.Accepted;
 
-        counters.MessagesForged++;
-        return IsToBlame(from) ? SignatureVerdict.Forged : SignatureVerdict.Refused;
+        _doubted = policy == SignaturePolicy.On ? messages[0].Origin : null;
+        counters.UnsignedRefused += messages.Length;
+        return SignatureVerdict.Refused;
+    }
+
+    /// <summary>
+    /// Returns the origin whose unsigned message was just refused, if its newest record should be fetched. It may have restarted with
+    /// signatures turned off, and only a record that it has signed can prove that.
+    /// </summary>
+    public PeerId? TakeDoubted(Instant now)
+    {
+        (var doubted, _doubted) = (_doubted, null);
+        if (doubted is null || now < _nextDoubt)
+            return null;
+
+        _nextDoubt = now + DoubtInterval;
+        return doubted;
+    }
+
+    /// <summary>Whether the origin has signed an envelope. Forgeries are counted.</summary>
+    public bool IsGenuine(Envelope envelope, ReadOnlySpan<EnvelopeBody> messages)
+    {
+        if (messages[0].Proof is { } proof && Find(messages[0].Origin, proof)?.IsGenuine(envelope, messages, proof, counters) == true)
+            return true;
+
+        counters.MessagesForged += messages.Length;
+        return false;
     }
 
     /// <summary>Whether the origin is known to sign its messages. It may have been an older version in an earlier run.</summary>
@@ -90,16 +122,16 @@ internal sealed class SignatureChecks(ToldContacts told, SignaturePolicy policy,
         /// Whether the origin has written a message. Key and signature must be right even where this peer remembers them. Otherwise it would
         /// forward a message with wrong ones, and others would take it for the forger.
         /// </summary>
-        public bool IsGenuine(Envelope envelope, EnvelopeBody body, MessageProof proof, PeerCounters counters)
+        public bool IsGenuine(Envelope envelope, ReadOnlySpan<EnvelopeBody> messages, MessageProof proof, PeerCounters counters)
         {
             Span<byte> hash = stackalloc byte[HashTree.HashBytes];
-            envelope.Hash(hash);
+            envelope.Hash(messages, hash);
             if (!proof.Point.Span.SequenceEqual(key.Point.Span)
                 || !HashTree.TryClimb(hash, proof.Index, proof.Count, proof.Path.Span)
                 || !HasSigned(hash, proof.Signature, counters))
                 return false;
 
-            Incarnation = Math.Max(Incarnation, IncarnationOf(body));
+            Incarnation = Math.Max(Incarnation, IncarnationOf(messages[0]));
             return true;
         }
 

@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Peer;
@@ -41,6 +42,9 @@ internal sealed class AnswerTimeouts
 
     /// <summary>In a busy network every contact is heard of more often than this.</summary>
     private static readonly TimeSpan LongSilence = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>If all answers of a contact are late for this long, the way to it has become longer, and its old round trips no longer count.</summary>
+    private static readonly TimeSpan LongerWayAfter = TimeSpan.FromSeconds(30);
 
     private readonly TreeSettings _settings;
     private Dictionary<PeerId, Estimate>? _estimates;
@@ -110,12 +114,12 @@ internal sealed class AnswerTimeouts
 
     /// <summary>Records how long a contact took to answer.</summary>
     /// <returns>Whether the routing table needs an update, because its round trip is missing or very different.</returns>
-    public bool Measured(Contact contact, TimeSpan roundTrip, NeighbourSnapshot table)
+    public bool Measured(Contact contact, TimeSpan roundTrip, NeighbourSnapshot table, Instant now)
     {
         var micros = (int)Math.Clamp(roundTrip.Ticks / TimeSpan.TicksPerMicrosecond, 1, int.MaxValue / 8);
         Heard(contact);
         _estimates ??= [];
-        NoteLateness(contact, micros);
+        NoteLateness(contact, micros, CoarseTime.Of(now));
         if (!_estimates.TryGetValue(contact.Id, out var known) || known.Smoothed == 0)
         {
             var supposed = FirstSmoothed(table.RoundTripTo(contact.Id));
@@ -135,12 +139,15 @@ internal sealed class AnswerTimeouts
     /// Learns from each contact how busy all of them are. In a busy network, answers of every contact take longer at the same time, and most
     /// contacts have not answered lately.
     /// </summary>
-    private void NoteLateness(Contact contact, int micros)
+    private void NoteLateness(Contact contact, int micros, CoarseTime now)
     {
         _estimates!.TryGetValue(contact.Id, out var known);
         var shortest = known.Shortest == 0 ? micros : Math.Min(known.Shortest, micros);
-        if (shortest != known.Shortest)
-            Set(contact.Id, known with { Shortest = shortest });
+        var lateSince = micros - shortest < LateMicros ? default : known.LateSince == default ? now : known.LateSince;
+        if (lateSince != default && now - lateSince >= LongerWayAfter)
+            (shortest, lateSince) = (micros, default);
+        if (shortest != known.Shortest || lateSince != known.LateSince)
+            Set(contact.Id, known with { Shortest = shortest, LateSince = lateSince });
 
         var late = micros - shortest;
         _lateness = late > _lateness ? late : _lateness + ((late - _lateness) / 16);
@@ -244,7 +251,7 @@ internal sealed class AnswerTimeouts
 
     /// <summary>Round trips and their variation are in microseconds, and 0 if nothing was measured.</summary>
     private readonly record struct Estimate(
-        int Smoothed, int Variation, int Shortest, uint Frames, Instant SilentSince, byte Silences, bool HasLoad, ushort Load);
+        int Smoothed, int Variation, int Shortest, CoarseTime LateSince, uint Frames, Instant SilentSince, byte Silences, bool HasLoad, ushort Load);
 }
 
 /// <summary>How much a peer trusts a contact when it looks for a delegate.</summary>

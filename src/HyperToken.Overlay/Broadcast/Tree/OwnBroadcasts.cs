@@ -17,7 +17,7 @@ internal sealed class OwnBroadcasts
     /// <summary>The number of messages with unserved regions.</summary>
     public int Unacknowledged { get; private set; }
 
-    /// <summary>The number of messages whose acknowledgements the next one may have to wait for.</summary>
+    /// <summary>The number of envelopes whose acknowledgements the next one may have to wait for.</summary>
     public int UnderWay { get; private set; }
 
     /// <summary>Records that this peer has published a message. The next one does not wait for chunks of large messages.</summary>
@@ -25,7 +25,7 @@ internal sealed class OwnBroadcasts
     {
         message.IsOwnUnacknowledged = true;
         message.IsOwnUnderWay = !message.Held.IsChunk;
-        Unacknowledged++;
+        Unacknowledged += message.Held.Count;
         UnderWay += message.IsOwnUnderWay ? 1 : 0;
     }
 
@@ -51,7 +51,7 @@ internal sealed class OwnBroadcasts
             return;
 
         message.IsOwnUnacknowledged = false;
-        Unacknowledged--;
+        Unacknowledged -= message.Held.Count;
         _chunks.Settled(message.Held, now);
     }
 }

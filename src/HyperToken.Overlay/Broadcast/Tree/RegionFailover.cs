@@ -185,7 +185,7 @@ internal sealed class RegionFailover
     /// <summary>Records a round trip and passes it on to the routing table if that needs an update.</summary>
     public void Measured(Contact contact, TimeSpan roundTrip, in TreeTurn turn)
     {
-        if (_timeouts.Measured(contact, roundTrip, turn.Neighbours.Table))
+        if (_timeouts.Measured(contact, roundTrip, turn.Neighbours.Table, turn.Now))
             turn.Output.Signal(new RoundTripMeasured(contact.Id, roundTrip));
     }
 
@@ -208,7 +208,7 @@ internal sealed class RegionFailover
         task.FramesBefore = _timeouts.FramesOf(to);
         task.Delays = 0;
         _timers.Set(task, turn.Now + _timeouts.Of(to, turn.Neighbours));
-        _counters.PayloadsSent++;
+        _counters.PayloadsSent += task.Message.Held.Count;
         Load.Add(turn.Now);
         var held = task.Message.Held;
         if (held.IsChunk)

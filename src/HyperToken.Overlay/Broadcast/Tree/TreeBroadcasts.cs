@@ -60,6 +60,9 @@ internal sealed class TreeBroadcasts
     /// <summary>The messages of this peer that others have yet to acknowledge.</summary>
     public OwnBroadcasts Own { get; }
 
+    /// <inheritdoc cref="PeerSettings.DelaysAcks"/>
+    public bool DelaysAcks { get; set; }
+
     /// <summary>Publishes a message of this peer.</summary>
     /// <param name="held">The message.</param>
     /// <param name="plan">The tree plan or the supernode plan.</param>
@@ -104,10 +107,10 @@ internal sealed class TreeBroadcasts
     {
         // Acknowledge before forwarding, because the sender measures the round trip.
         if (!header.WantsReach)
-            Acknowledge(from, header.Id, header.Height, reached: 1, turn);
+            Acknowledge(from, header.Id, header.Height, reached: 1, turn, mayWait: DelaysAcks && held is { Count: 1, IsChunk: false });
 
         if (header.TimeToLive == 0)
-            _counters.Expired++;
+            _counters.Expired += held.Count;
         else
             Serve(held, header.Next(), 0, header.Height, ModeFor(held), turn, origin);
 
@@ -130,8 +133,8 @@ internal sealed class TreeBroadcasts
             ServeDifference(held, header.Next(), header.Height, turn);
     }
 
-    /// <summary>Acknowledges a duplicate of a message that is no longer kept. It was served when it was new.</summary>
-    public void ReceivedAgain(Contact from, in HopHeader header, in TreeTurn turn) =>
+    /// <summary>Acknowledges a message that this peer does not keep, so that the sender does not send it again.</summary>
+    public void AcknowledgeOnly(Contact from, in HopHeader header, in TreeTurn turn) =>
         Acknowledge(from, header.Id, header.Height, reached: 0, turn);
 
     /// <summary>Offers a repaired message to the nearest neighbours, because they were probably skipped like this peer.</summary>
@@ -331,7 +334,7 @@ internal sealed class TreeBroadcasts
         var entries = turn.Neighbours.Table.BucketOf(region.Point);
         foreach (ref readonly var entry in entries)
         {
-            if (!region.Contains(entry.Contact.Id))
+            if (!region.Contains(entry.Contact.Id) || !_memory.MayPassOn(held))
                 continue;
 
             var task = new RegionTask(MessageFor(held, header), entry.Contact, region.Length, isComplete: false);
@@ -347,13 +350,20 @@ internal sealed class TreeBroadcasts
     {
         held.Served = (ushort)Math.Max(held.Served, below);
         var table = turn.Neighbours.Table;
-        var fanOut = FanOutBudget.Of(header.Plan == BroadcastPlan.Supernode ? _meshFanOut : _settings.FanOut, _failover.Load.Read(turn.Now), _timeouts.MeanLoad, header.Hops, below);
+        var fanOut = header.Plan == BroadcastPlan.Supernode ? _meshFanOut : _settings.FanOut;
+
+        // An origin that knows everybody sends to everybody. Sparing it would cost the others a second hop and a signature check.
+        if (held.Hops > 0 || table.Count > table.K)
+            fanOut = FanOutBudget.Of(fanOut, _failover.Load.Read(turn.Now), _timeouts.MeanLoad, header.Hops, below);
+
         var isChunk = held.IsChunk;
         if (isChunk)
             fanOut = FanOutBudget.OfChunk(fanOut, _timeouts.Lateness);
         _split.Divide(table, _timeouts, from, below, _settings, fanOut, held.Needs, isChunk ? origin : null);
         if (isChunk)
             _split.PutLargestFirst();
+        if (!_split.Parts.IsEmpty && !_memory.MayPassOn(held))
+            _split.Clear();
         var regions = 0;
         foreach (ref readonly var part in _split.Parts)
         {
@@ -424,8 +434,8 @@ internal sealed class TreeBroadcasts
             _reach.Settled(message, turn.Output);
     }
 
-    private void Acknowledge(Contact to, MessageId id, ushort height, uint? reached, in TreeTurn turn) =>
-        turn.Output.Send(to, new AckFrame(id, height, _failover.Load.Read(turn.Now), reached));
+    private void Acknowledge(Contact to, MessageId id, ushort height, uint? reached, in TreeTurn turn, bool mayWait = false) =>
+        turn.Output.Send(to, new AckFrame(id, height, _failover.Load.Read(turn.Now), reached) { MayWait = mayWait });
 
     private static void Reply(Contact to, Frame frame, in TreeTurn turn) => turn.Output.Send(to, frame);
 }

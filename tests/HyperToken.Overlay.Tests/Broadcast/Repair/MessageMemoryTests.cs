@@ -186,7 +186,7 @@ public sealed class MessageMemoryTests
         {
             var own = Message(6, sequence);
             Assert.True(own.TryOpen(out var body));
-            Assert.Same(own, memory.HoldOwn(own, body, At(1)).Envelope);
+            Assert.Same(own, memory.HoldOwn(own, [body], At(1)).Envelope);
         }
 
         Assert.Equal(6, memory.Streams);
@@ -301,7 +301,7 @@ public sealed class MessageMemoryTests
             memories[i] = new MessageMemory(Small) { Counters = counters };
 
         var each = (GC.GetAllocatedBytesForCurrentThread() - before) / memories.Length;
-        Assert.InRange(each, 1, 260);
+        Assert.InRange(each, 1, 280);
         GC.KeepAlive(memories);
     }
 

@@ -1,5 +1,5 @@
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Broadcast.Packs;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
@@ -13,9 +13,9 @@ namespace HyperToken.Overlay.Tests.Broadcast.Signatures;
 /// <summary>Alice writes, and Mallory passes on what Bob gets. All three are on a network and know each other.</summary>
 public sealed class SignedMessageTests : IDisposable
 {
-    private readonly Signed _alice = new("alice");
-    private readonly Signed _mallory = new("mallory");
-    private readonly Signed _bob = new("bob");
+    private readonly SignedPeer _alice = new("alice");
+    private readonly SignedPeer _mallory = new("mallory");
+    private readonly SignedPeer _bob = new("bob");
     private Instant _now = Instant.Zero + TimeSpan.FromSeconds(100);
 
     public SignedMessageTests()
@@ -89,52 +89,20 @@ public sealed class SignedMessageTests : IDisposable
         var old = new EnvelopeBody(Ids.Of(1), 1, 1, 0, "line", default);
         Assert.Equal(FrameVerdict.NewPayload, PassOn(Frame(Envelope.Seal(old))));
 
-        using var strict = new Signed("strict", new PeerSettings { Strategy = RoutingStrategy.Naive, Signatures = SignaturePolicy.Required });
+        using var strict = new SignedPeer("strict", new PeerSettings { Strategy = RoutingStrategy.Naive, Signatures = SignaturePolicy.Required });
         strict.Peer.Receive(_mallory.Contact, Frame(Envelope.Seal(old)), _now);
         Assert.Empty(strict.Host.Delivered);
     }
 
     [Fact]
-    public void Whoever_says_much_should_sign_many_messages_at_once()
-    {
-        const int Messages = 1_000;
-        for (var i = 0; i < Messages; i++)
-        {
-            _alice.Peer.Broadcast("line", BitConverter.GetBytes(i), _now);
-            _now += TimeSpan.FromMilliseconds(1);
-            if (_alice.Peer.NextDeadline <= _now)
-                _alice.Peer.Advance(_now);
-        }
-
-        _alice.Peer.Advance(_now + MessageSigner.Wait);
-        foreach (var frame in Broadcasts())
-            Assert.Equal(FrameVerdict.NewPayload, PassOn(frame));
-
-        Assert.Equal(Enumerable.Range(0, Messages), _bob.Host.Delivered.Select(delivered => BitConverter.ToInt32(delivered.Body.Payload.Span)));
-        Assert.InRange(_bob.Peer.Peer.Counters.SignatureChecks, 1, Messages / 10);
-    }
-
-    [Fact]
-    public void A_message_should_not_wait_for_others_that_may_not_follow()
-    {
-        // On the tree plan, a publisher waits for acknowledgements, and here nobody acknowledges anything.
-        using var publisher = new Signed("publisher", new PeerSettings());
-        publisher.Peer.Receive(_mallory.Contact, new PingFrame(1), _now);
-        for (var i = 0; i < 2 * MessageSigner.Burst; i++)
-            publisher.Peer.Broadcast("line", default, _now);
-
-        Assert.Equal(2 * MessageSigner.Burst, publisher.Host.TakeSent<BroadcastFrame>().Count);
-    }
-
-    [Fact]
     public void A_genuine_message_with_a_changed_signature_should_be_refused()
     {
-        // Otherwise Bob would pass it on, and others would take him for the forger. The last two messages have the same signature.
-        for (var i = 0; i < 2 * MessageSigner.Burst; i++)
-            _alice.Peer.Broadcast("line", default, _now);
+        // Otherwise Bob would pass it on, and others would take him for the forger. The two messages have the same signature.
+        for (var i = 0; i < 2; i++)
+            _alice.Peer.Peer.BroadcastPacked("line", default, clientId: null, _now, _alice.Host);
 
-        _alice.Peer.Advance(_now + MessageSigner.Wait);
-        var frames = Broadcasts();
+        _alice.Peer.Advance(_now);
+        var frames = Pack.Unpack(Assert.Single(Broadcasts()));
         Assert.Equal(FrameVerdict.NewPayload, PassOn(frames[^2]));
 
         Assert.True(frames[^1].Envelope.TryOpen(out var body));
@@ -181,7 +149,7 @@ public sealed class SignedMessageTests : IDisposable
     public void A_message_for_another_peer_should_be_passed_on_only_if_its_origin_has_written_it()
     {
         // Otherwise Carol, the target, would take Bob for the forger.
-        using var carol = new Signed("carol");
+        using var carol = new SignedPeer("carol");
         _alice.Meet(carol.Contact, _now);
         _bob.Meet(carol.Contact, _now);
         for (var i = 0; i <= CheckBudget.Burst; i++)
@@ -232,21 +200,6 @@ public sealed class SignedMessageTests : IDisposable
         Assert.Equal(2, _bob.Peer.Peer.Counters.SignatureChecks);
     }
 
-    [Fact]
-    public void A_message_that_waited_for_its_signature_when_its_peer_crashed_should_still_reach_others()
-    {
-        for (var i = 0; i <= MessageSigner.Burst; i++)
-            _alice.Peer.Broadcast("line", BitConverter.GetBytes(i), _now);
-
-        Assert.Equal(MessageSigner.Burst, Broadcasts().Count);
-        var last = _alice.Memory.Window[^1];
-        _alice.Restart(_now);
-        _alice.Peer.Receive(_mallory.Contact, new FetchFrame([new StreamRanges(last.Envelope.Stream, 0, last.Envelope.Alone)]), _now);
-        _alice.Peer.Broadcast("line", default, _now);
-        Assert.Equal(FrameVerdict.NewPayload, PassOn(Broadcasts()[0]));
-        Assert.Equal(MessageSigner.Burst, BitConverter.ToInt32(Assert.Single(_bob.Host.Delivered).Body.Payload.Span));
-    }
-
     private List<BroadcastFrame> Broadcasts() => [.. _alice.Host.TakeSent<BroadcastFrame>().Select(sent => sent.Frame)];
 
     private static BroadcastFrame Frame(Envelope envelope) => new(new HopHeader(envelope.Id, BroadcastPlan.Naive, 1, 1), envelope);
@@ -257,36 +210,4 @@ public sealed class SignedMessageTests : IDisposable
 
     private FrameVerdict PassOn(RouteFrame frame) =>
         _bob.Peer.Receive(_mallory.Contact, frame with { Envelope = Envelope.FromWire(frame.Envelope.Bytes) }, _now);
-
-    private sealed class Signed : IDisposable
-    {
-        private readonly PeerSettings _settings;
-        private ulong _incarnation;
-
-        public Signed(string name, PeerSettings? settings = null)
-        {
-            _settings = settings ?? new PeerSettings { Strategy = RoutingStrategy.Naive };
-            Contact = Contact.Sign(Keys, $"ws://{name}/overlay");
-            Memory = new MessageMemory(_settings.Broadcast.Repair);
-            Peer = Start(Instant.Zero);
-        }
-
-        public MessageMemory Memory { get; }
-
-        public KeyPair Keys { get; } = KeyPair.Generate();
-
-        public Contact Contact { get; }
-
-        public RecordingOutput Host { get; } = new();
-
-        public LocalPeer Peer { get; private set; }
-
-        public void Restart(Instant now) => Peer = Start(now);
-
-        public void Meet(Contact other, Instant now) => Peer.Handle(new LinkOpened(other), now);
-
-        public void Dispose() => Keys.Dispose();
-
-        private LocalPeer Start(Instant now) => new(Contact, _settings, ++_incarnation, new RandomSource(1), now, Host, memory: Memory, keys: Keys);
-    }
 }

@@ -103,7 +103,7 @@ public sealed class AnswerTimeoutsTests
     public void It_should_never_be_shorter_than_the_least()
     {
         var timeouts = new AnswerTimeouts(Settings with { MinTimeout = TimeSpan.FromMilliseconds(100) });
-        timeouts.Measured(Contact, TimeSpan.FromMilliseconds(1), _neighbours.Table);
+        timeouts.Measured(Contact, TimeSpan.FromMilliseconds(1), _neighbours.Table, Instant.Zero);
         Assert.Equal(TimeSpan.FromMilliseconds(100), timeouts.Of(Contact, _neighbours));
     }
 
@@ -128,7 +128,7 @@ public sealed class AnswerTimeoutsTests
     {
         Measure(100);
         foreach (var millis in new[] { 100, 700 })
-            _timeouts.Measured(Ids.Peer(2), TimeSpan.FromMilliseconds(millis), _neighbours.Table);
+            _timeouts.Measured(Ids.Peer(2), TimeSpan.FromMilliseconds(millis), _neighbours.Table, Instant.Zero);
 
         AssertMillis(100 + 600);
     }
@@ -169,13 +169,13 @@ public sealed class AnswerTimeoutsTests
     [Fact]
     public void The_table_should_be_told_of_what_it_does_not_know_or_knows_otherwise()
     {
-        Assert.True(_timeouts.Measured(Contact, TimeSpan.FromMilliseconds(100), _neighbours.Table));
+        Assert.True(_timeouts.Measured(Contact, TimeSpan.FromMilliseconds(100), _neighbours.Table, Instant.Zero));
         TableKnows(100);
-        Assert.False(_timeouts.Measured(Contact, TimeSpan.FromMilliseconds(110), _neighbours.Table));
+        Assert.False(_timeouts.Measured(Contact, TimeSpan.FromMilliseconds(110), _neighbours.Table, Instant.Zero));
 
         var told = false;
         for (var i = 0; i < 5; i++)
-            told |= _timeouts.Measured(Contact, TimeSpan.FromMilliseconds(400), _neighbours.Table);
+            told |= _timeouts.Measured(Contact, TimeSpan.FromMilliseconds(400), _neighbours.Table, Instant.Zero);
 
         Assert.True(told);
     }
@@ -209,7 +209,19 @@ public sealed class AnswerTimeoutsTests
         Assert.Equal(0, _timeouts.Doubts);
     }
 
-    private void Measure(int millis) => _timeouts.Measured(Contact, TimeSpan.FromMilliseconds(millis), _neighbours.Table);
+    [Theory]
+    [InlineData(20, true)]
+    [InlineData(90, false)]
+    public void A_longer_way_should_stop_counting_as_a_busy_network(int seconds, bool areLate)
+    {
+        Measure(10);
+        for (var second = 1; second <= seconds; second++)
+            _timeouts.Measured(Contact, TimeSpan.FromMilliseconds(300), _neighbours.Table, Instant.Zero + TimeSpan.FromSeconds(second));
+
+        Assert.Equal(areLate, _timeouts.AreLate);
+    }
+
+    private void Measure(int millis) => _timeouts.Measured(Contact, TimeSpan.FromMilliseconds(millis), _neighbours.Table, Instant.Zero);
 
     private void TableKnows(int millis)
     {

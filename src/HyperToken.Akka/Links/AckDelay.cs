@@ -1,0 +1,59 @@
+using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast.Packs;
+
+namespace HyperToken.Links;
+
+/// <summary>
+/// Lets the writer of a busy link sleep while only acknowledgements wait, as TCP does (RFC 1122, 4.2.3.2). They leave with the next
+/// other frame, when there are several, or after a moment. Any thread may call it.
+/// </summary>
+internal sealed class AckDelay : IDisposable
+{
+    /// <summary>The sender must hear of its single messages before it has to wait for them.</summary>
+    private const int MaxAcks = OpenPack.SinglesUnderWay * 3 / 4;
+
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(10);
+
+    private readonly Lock _lock = new();
+    private readonly Action _wakeWriter;
+    private readonly ITimer _timer;
+    private Instant _busyUntil;
+    private int _held;
+
+    public AckDelay(Action wakeWriter, TimeProvider time)
+    {
+        _wakeWriter = wakeWriter;
+        _timer = time.CreateTimer(_ => Release(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>Takes note of an acknowledgement that has been queued. On a quiet link it leaves at once, so that round trips stay exact.</summary>
+    /// <param name="isFirst">Whether the queue was empty, so that the writer sleeps until somebody wakes it.</param>
+    /// <param name="now">The current time.</param>
+    public void Queued(bool isFirst, Instant now)
+    {
+        lock (_lock)
+        {
+            _held += isFirst || _held > 0 ? 1 : 0;
+            if (now >= _busyUntil || _held >= MaxAcks)
+                Release();
+            else if (isFirst)
+                _timer.Change(MaxDelay, Timeout.InfiniteTimeSpan);
+
+            _busyUntil = now + MaxDelay;
+        }
+    }
+
+    /// <summary>Wakes the writer if acknowledgements are held back.</summary>
+    public void Release()
+    {
+        lock (_lock)
+        {
+            if (_held > 0)
+                _wakeWriter();
+
+            _held = 0;
+        }
+    }
+
+    public void Dispose() => _timer.Dispose();
+}

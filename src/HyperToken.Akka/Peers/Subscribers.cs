@@ -1,0 +1,102 @@
+using Akka.Actor;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Overlay.Status;
+using HyperToken.Overlay.Topics;
+
+namespace HyperToken.Peers;
+
+/// <summary>The actors that a peer tells of messages and other events. Only the peer's actor uses it, and it outlives that actor's crashes.</summary>
+internal sealed class Subscribers
+{
+    private readonly Dictionary<IActorRef, Subscriber> _all = [];
+    private bool _hasBatches;
+
+    public IEnumerable<IActorRef> Actors => _all.Keys;
+
+    public void Add(IActorRef actor, Interest interest) => _all.TryAdd(actor, new Subscriber(interest));
+
+    public void Remove(IActorRef actor) => _all.Remove(actor);
+
+    /// <summary>Returns the actors that get messages of a type.</summary>
+    public IReadOnlyCollection<IActorRef> To(string type) =>
+        [.. _all.Where(each => each.Value.Interest.Covers(type, clientId: null)).Select(each => each.Key)];
+
+    /// <summary>Hands a message to the actors that it is for. Those that take batches get it with the next <see cref="Flush"/>.</summary>
+    public void Deliver(EnvelopeBody body, int hops)
+    {
+        MessageReceived? single = null;
+        foreach (var (actor, subscriber) in _all)
+        {
+            if (!subscriber.Interest.Covers(body.Type, body.ClientId))
+                continue;
+
+            _hasBatches |= subscriber.Interest.TakesBatches;
+            if (subscriber.Interest.TakesBatches)
+                (subscriber.Batch ??= []).Add((body, hops));
+            else
+                actor.Tell(single ??= new MessageReceived(body.Id, body, hops));
+        }
+    }
+
+    public void Flush()
+    {
+        if (!_hasBatches)
+            return;
+
+        _hasBatches = false;
+        foreach (var (actor, subscriber) in _all)
+        {
+            if (subscriber.Batch is { } batch)
+                actor.Tell(new MessagesReceived(batch));
+
+            subscriber.Batch = null;
+        }
+    }
+
+    /// <summary>Tells everybody of an event, after the messages that came before it.</summary>
+    public void Tell(IPeerEvent happened)
+    {
+        Flush();
+        foreach (var actor in _all.Keys)
+            actor.Tell(happened);
+    }
+
+    /// <summary>Tells the peer's companions what the application has broadcast.</summary>
+    public void TellOwn(string type, ReadOnlyMemory<byte> payload)
+    {
+        if (type is RelayComponent.MessageType or StatusQuestion.MessageType or ClaimConflict.MessageType)
+            return;
+
+        foreach (var (actor, subscriber) in _all)
+        {
+            if (subscriber.Interest is { IsCompanion: true, OnlyType: null })
+                actor.Tell(new OwnBroadcast(type, payload));
+        }
+    }
+
+    private sealed class Subscriber(Interest interest)
+    {
+        public Interest Interest => interest;
+
+        public List<(EnvelopeBody Body, int Hops)>? Batch { get; set; }
+    }
+}
+
+/// <summary>Which messages a subscriber gets, and how. By default: those for the application, one by one.</summary>
+/// <param name="IsCompanion">Whether it belongs to the peer, like a relay, and also gets what is not for the application.</param>
+/// <param name="TakesBatches">Whether it gets a <see cref="MessagesReceived"/> in place of each <see cref="MessageReceived"/>.</param>
+/// <param name="OnlyType">The only type of message that it gets, or null.</param>
+internal readonly record struct Interest(bool IsCompanion = false, bool TakesBatches = false, string? OnlyType = null)
+{
+    public bool Covers(string type, string? clientId) => OnlyType is null ? IsCompanion || !IsOfCompanions(type, clientId) : OnlyType == type;
+
+    /// <summary>Relays, topics, status and claims have messages of their own, which would mean nothing to the application.</summary>
+    private static bool IsOfCompanions(string type, string? clientId) =>
+        type is TopicMessage.MessageType or StatusQuestion.MessageType or ClaimConflict.MessageType
+        || (type == RelayComponent.MessageType && clientId is null);
+}
+
+/// <summary>The messages that one read of a link has brought.</summary>
+internal sealed record MessagesReceived(List<(EnvelopeBody Body, int Hops)> Messages) : INoSerializationVerificationNeeded;

@@ -1,0 +1,74 @@
+using Akka.Streams;
+using Akka.Streams.Stage;
+using HyperToken.Links;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire;
+using HyperToken.Peers;
+
+namespace HyperToken.Publishing;
+
+/// <summary>
+/// Gives each pack to its links, and asks for the next one while at least half of them have room. A <c>BroadcastHub</c> would run at
+/// the pace of its slowest reader. Here a slow link overflows its own bounded queue, and its peer fetches the rest by repair.
+/// </summary>
+/// <param name="clock">The peer's clock.</param>
+/// <param name="onFull">Called when demand ends because the links are full.</param>
+/// <param name="onClosed">Called with each frame whose link has closed since the core chose it.</param>
+internal sealed class FanOutSink(PeerClock clock, Action onFull, Action<Contact, Frame> onClosed) : GraphStage<SinkShape<OutgoingPack>>
+{
+    public override SinkShape<OutgoingPack> Shape { get; } = new(new Inlet<OutgoingPack>("FanOut.in"));
+
+    protected override GraphStageLogic CreateLogic(Attributes inheritedAttributes) => new Logic(Shape, clock, onFull, onClosed);
+
+    private sealed class Logic : InGraphStageLogic
+    {
+        private readonly Inlet<OutgoingPack> _in;
+        private readonly PeerClock _clock;
+        private readonly Action _onFull;
+        private readonly Action<Contact, Frame> _onClosed;
+        private readonly List<ILink> _links = [];
+        private Action _onRoom = null!;
+
+        public Logic(SinkShape<OutgoingPack> shape, PeerClock clock, Action onFull, Action<Contact, Frame> onClosed)
+            : base(shape)
+        {
+            (_in, _clock, _onFull, _onClosed) = (shape.Inlet, clock, onFull, onClosed);
+            SetHandler(_in, this);
+        }
+
+        public override void PreStart()
+        {
+            _onRoom = GetAsyncCallback(() => PullIfRoom());
+            Pull(_in);
+        }
+
+        public override void OnPush()
+        {
+            var (pack, now) = (Grab(_in), _clock.Now);
+            foreach (var (link, frame) in pack.Copies)
+            {
+                if (link.TrySend(FrameCodec.Encode(frame) with { Decoded = frame }, now))
+                    _links.Add(link);
+                else
+                    _onClosed(link.Remote, frame);
+            }
+
+            pack.Succeed();
+            if (!PullIfRoom())
+                _onFull();
+        }
+
+        private bool PullIfRoom()
+        {
+            _links.RemoveAll(static link => !link.IsOpen);
+            if (2 * _links.Count(link => !link.HasRoom(_onRoom)) > _links.Count)
+                return false;
+
+            _links.Clear();
+            if (!HasBeenPulled(_in))
+                TryPull(_in);
+
+            return true;
+        }
+    }
+}

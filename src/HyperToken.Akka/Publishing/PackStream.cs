@@ -1,0 +1,79 @@
+using Akka.Actor;
+using Akka.Event;
+using Akka.Streams;
+using Akka.Streams.Dsl;
+using Akka.Streams.Stage;
+using HyperToken.Configuration;
+using HyperToken.Peers;
+
+namespace HyperToken.Publishing;
+
+/// <summary>
+/// The stream that carries a peer's own packs to its links: the peer's actor is its source, and a <see cref="FanOutSink"/> its end.
+/// It has no buffer, so a pack is made only when the links can take it, of everything that waits by then.
+/// </summary>
+internal sealed class PackStream
+{
+    private readonly IActorRef _peer;
+    private readonly UniqueKillSwitch _switch;
+
+    /// <summary>Starts the stream. The peer's actor gets its <see cref="Notice"/>s.</summary>
+    public PackStream(IActorRef peer, PeerClock clock, IMaterializer materializer)
+    {
+        _peer = peer;
+        _switch = Source.FromGraph(new DemandSource(this))
+            .ViaMaterialized(KillSwitches.Single<OutgoingPack>(), Keep.Right)
+            .To(new FanOutSink(clock, () => Tell(new LinksFull(this)), (to, frame) => Tell(new PeerActor.SendAgain(to, frame))))
+            .WithAttributes(ActorAttributes.CreateDispatcher(HyperTokenSettings.Dispatcher))
+            .Run(materializer);
+    }
+
+    public void Stop() => _switch.Shutdown();
+
+    private void Tell(object message) => _peer.Tell(message, ActorRefs.NoSender);
+
+    /// <summary>What a stream tells its peer. One that was replaced may still have notices in the mailbox.</summary>
+    internal abstract record Notice(PackStream From) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
+
+    /// <summary>The links have room for one more pack.</summary>
+    internal sealed record Demand(PackStream From, Action<OutgoingPack> Push) : Notice(From);
+
+    /// <summary>The links have taken the last pack, and most of them are full now.</summary>
+    internal sealed record LinksFull(PackStream From) : Notice(From);
+
+    /// <summary>The stream has ended. The cause is null if its materializer has shut down.</summary>
+    internal sealed record Ended(PackStream From, Exception? Cause) : Notice(From);
+
+    /// <summary>Passes demand on to the peer's actor, and emits the pack that it answers with.</summary>
+    private sealed class DemandSource(PackStream stream) : GraphStage<SourceShape<OutgoingPack>>
+    {
+        public override SourceShape<OutgoingPack> Shape { get; } = new(new Outlet<OutgoingPack>("Packs.out"));
+
+        protected override GraphStageLogic CreateLogic(Attributes inheritedAttributes) => new Logic(Shape, stream);
+
+        private sealed class Logic : OutGraphStageLogic
+        {
+            private readonly Outlet<OutgoingPack> _out;
+            private readonly PackStream _stream;
+            private Demand? _demand;
+            private Exception? _cause;
+
+            public Logic(SourceShape<OutgoingPack> shape, PackStream stream)
+                : base(shape)
+            {
+                (_out, _stream) = (shape.Outlet, stream);
+                SetHandler(_out, this);
+            }
+
+            public override void OnPull() => _stream.Tell(_demand ??= new Demand(_stream, GetAsyncCallback<OutgoingPack>(pack => Push(_out, pack))));
+
+            public override void OnDownstreamFinish(Exception cause)
+            {
+                _cause = cause;
+                CompleteStage();
+            }
+
+            public override void PostStop() => _stream.Tell(new Ended(_stream, _cause));
+        }
+    }
+}

@@ -1,0 +1,68 @@
+using Akka.Actor;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Peer;
+using HyperToken.Peers;
+
+namespace HyperToken.Publishing;
+
+/// <summary>A message that somebody wants broadcast, and the way to tell that caller what became of it.</summary>
+internal abstract class Publication(string type, ReadOnlyMemory<byte> payload)
+{
+    public string Type => type;
+
+    public ReadOnlyMemory<byte> Payload => payload;
+
+    /// <summary>The relay's client that wrote the message, or null if the peer did.</summary>
+    public string? ClientId { get; init; }
+
+    /// <summary>Whether it waits as long as it takes. Messages of a relay do, because its clients wait with them.</summary>
+    public bool IsPatient { get; init; }
+
+    /// <summary>An actor, and what it is told once the message is published, in order with the broadcasts that arrive from others.</summary>
+    public (IActorRef Actor, object Message)? Echo { get; init; }
+
+    /// <summary>Hears how much of the message other peers have taken over; null if nobody wants to know.</summary>
+    public ProgressReports? Progress { get; init; }
+
+    /// <summary>Tells the caller that the message has its number and is on its way to so many contacts. Any thread may call it.</summary>
+    public abstract void Succeed(EnvelopeBody message, int sentTo);
+
+    /// <summary>Tells the caller why the message may not arrive. Any thread may call it.</summary>
+    public abstract void Fail(Exception cause);
+}
+
+/// <summary>A publication whose caller awaits a task.</summary>
+internal abstract class Publication<TResult>(string type, ReadOnlyMemory<byte> payload) : Publication(type, payload)
+{
+    public Task<TResult> Task => Result.Task;
+
+    /// <summary>The caller's code must not go on inside an actor of the peer.</summary>
+    protected TaskCompletionSource<TResult> Result { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public sealed override void Fail(Exception cause) => Result.TrySetException(cause);
+}
+
+/// <summary>A publication whose caller needs no id, which would cost a hash.</summary>
+internal sealed class PlainPublication(string type, ReadOnlyMemory<byte> payload) : Publication<Akka.Done>(type, payload)
+{
+    public override void Succeed(EnvelopeBody message, int sentTo) => Result.TrySetResult(Akka.Done.Instance);
+}
+
+/// <summary>A publication whose caller gets a receipt.</summary>
+internal sealed class ReceiptedPublication(string type, ReadOnlyMemory<byte> payload) : Publication<BroadcastReceipt>(type, payload)
+{
+    public override void Succeed(EnvelopeBody message, int sentTo) => Result.TrySetResult(new BroadcastReceipt(message.Id, sentTo));
+}
+
+/// <summary>A publication whose caller waits to hear how many peers it has reached, for a limited time.</summary>
+internal sealed class AcknowledgedPublication(string type, ReadOnlyMemory<byte> payload, TimeSpan limit) : Publication<ReachKnown>(type, payload)
+{
+    public TimeSpan Limit => limit;
+
+    /// <summary>The caller goes on waiting for <see cref="Reached"/>.</summary>
+    public override void Succeed(EnvelopeBody message, int sentTo)
+    {
+    }
+
+    public void Reached(ReachKnown reach) => Result.TrySetResult(reach);
+}

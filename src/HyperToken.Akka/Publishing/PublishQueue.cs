@@ -1,0 +1,153 @@
+using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
+using Akka.Actor;
+using Akka.Event;
+using HyperToken.Overlay.Broadcast;
+
+namespace HyperToken.Publishing;
+
+/// <summary>
+/// Holds publications until the peer's stream asks for its next pack. Any thread may add to it, and only the first publication of a
+/// burst wakes the peer's actor. The queue outlives a crash of that actor.
+/// </summary>
+internal sealed class PublishQueue(PublishSettings settings)
+{
+    /// <summary>The room beyond <c>max-waiting</c> while nothing holds the peer back, for callers that are ahead of it for a moment.</summary>
+    private const int Burst = 1 << 16;
+
+    private readonly Lock _lock = new();
+    private readonly Queue<Publication> _patient = [];
+    private Queue<(Publication Publication, long Since)> _waiting = [];
+    private IActorRef? _idlePeer;
+    private Timer? _expiry;
+    private bool _isHeldBack;
+    private bool _isPaused;
+    private string? _closedBecause;
+
+    /// <summary>Whether the peer has been told to leave. It still sends what waits, and takes nothing new.</summary>
+    public bool IsLeaving { private get; set; }
+
+    public int Count
+    {
+        get
+        {
+            lock (_lock)
+                return _waiting.Count + _patient.Count;
+        }
+    }
+
+    /// <summary>Adds a publication, or fails it.</summary>
+    public void Add(Publication publication)
+    {
+        IActorRef? peer;
+        lock (_lock)
+        {
+            if (RefusalOf(publication) is { } refusal)
+            {
+                publication.Fail(refusal);
+                return;
+            }
+
+            if (publication.IsPatient)
+                _patient.Enqueue(publication);
+            else
+                _waiting.Enqueue((publication, Stopwatch.GetTimestamp()));
+
+            _expiry ??= ExpireAfter(settings.MaxWait);
+            (peer, _idlePeer) = (_idlePeer, null);
+        }
+
+        peer?.Tell(Filled.Instance, ActorRefs.NoSender);
+    }
+
+    /// <summary>Takes the next publication. If there is none, the peer's actor gets <see cref="Filled"/> as soon as there is.</summary>
+    public bool TryTake(IActorRef peer, [NotNullWhen(true)] out Publication? publication)
+    {
+        lock (_lock)
+        {
+            publication = null;
+            if (!_isPaused && _waiting.TryDequeue(out var next))
+                publication = next.Publication;
+            else if (_isPaused || !_patient.TryDequeue(out publication))
+                _idlePeer = peer;
+
+            return publication is not null;
+        }
+    }
+
+    /// <summary>Notes whether full links or late acknowledgements hold the peer back. Then only <c>max-waiting</c> publications may wait.</summary>
+    public void SetHeldBack(bool isHeldBack)
+    {
+        lock (_lock)
+        {
+            _isHeldBack = isHeldBack;
+            if (!isHeldBack || _waiting.Count <= settings.MaxWaiting)
+                return;
+
+            var excess = _waiting.Skip(settings.MaxWaiting);
+            _waiting = new(_waiting.Take(settings.MaxWaiting));
+            foreach (var (publication, _) in excess)
+                publication.Fail(Busy());
+        }
+    }
+
+    /// <summary>Lets all publications wait, however long that takes, while the peer is about to join its network.</summary>
+    public void Pause(bool isPaused)
+    {
+        lock (_lock)
+        {
+            _isPaused = isPaused;
+            _expiry?.Dispose();
+            _expiry = ExpireAfter(settings.MaxWait);
+            _idlePeer?.Tell(Filled.Instance, ActorRefs.NoSender);
+        }
+    }
+
+    /// <summary>Fails the publications that wait, and all that follow.</summary>
+    public void Close(string reason)
+    {
+        lock (_lock)
+        {
+            (_closedBecause, _isPaused) = (reason, false);
+            _expiry?.Dispose();
+            while (TryTake(ActorRefs.Nobody, out var publication))
+                publication.Fail(new PeerUnavailableException(reason));
+        }
+    }
+
+    private Exception? RefusalOf(Publication publication)
+    {
+        if (_closedBecause is not null || IsLeaving)
+            return new PeerUnavailableException(_closedBecause ?? "The peer is leaving its network, and takes no more messages.");
+
+        return publication.IsPatient || _waiting.Count - settings.MaxWaiting < (_isHeldBack ? 0 : Burst) ? null : Busy();
+    }
+
+    /// <summary>The timer is not the actor's, so that callers also hear from a peer that is stuck.</summary>
+    private Timer ExpireAfter(TimeSpan delay) => new(_ => Expire(), state: null, delay, Timeout.InfiniteTimeSpan);
+
+    private void Expire()
+    {
+        lock (_lock)
+        {
+            _expiry?.Dispose();
+            _expiry = null;
+            while (_expiry is null && !_isPaused && _waiting.TryPeek(out var oldest))
+            {
+                var left = settings.MaxWait - Stopwatch.GetElapsedTime(oldest.Since);
+                if (left > TimeSpan.Zero)
+                    _expiry = ExpireAfter(left + TimeSpan.FromMilliseconds(1));
+                else
+                    _waiting.Dequeue().Publication.Fail(Busy());
+            }
+        }
+    }
+
+    private PeerBusyException Busy() => new($"The peer is busy: {_waiting.Count} earlier messages wait for its links. Publish again later.");
+
+    /// <summary>The queue has something to take.</summary>
+    internal sealed class Filled : IDeadLetterSuppression, INoSerializationVerificationNeeded
+    {
+        public static readonly Filled Instance = new();
+    }
+}

@@ -1,0 +1,205 @@
+using Akka.Actor;
+using Akka.Event;
+using HyperToken.Links;
+using HyperToken.Metrics;
+using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Packs;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Wire;
+using HyperToken.Peers;
+
+namespace HyperToken.Publishing;
+
+/// <summary>
+/// Answers the demand of a peer's <see cref="PackStream"/>, inside the peer's actor. It hands what waits in the
+/// <see cref="PublishQueue"/> to the core, which numbers, packs and routes it, and pushes the frames that come out into the stream.
+/// </summary>
+internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, LinkBook links, IActorRef self, IPeerOutput output, ILoggingAdapter log)
+    : IPeerOutput
+{
+    private readonly PublishQueue _queue = blueprint.Memory.Publications;
+    private readonly Dictionary<MessageId, AcknowledgedPublication> _acknowledged = [];
+    private readonly Dictionary<MessageId, ProgressReports> _progress = [];
+    private PackStream? _stream = new(self, blueprint.Clock, blueprint.Materializer);
+    private PackStream.Notice? _lastNotice;
+    private OutgoingPack _pack = new();
+    private bool _isQueueEmpty;
+    private bool? _isHeldBack;
+
+    /// <summary>Whether messages are on their way through the stream, with nothing to hold them back.</summary>
+    public bool IsFlowing => _stream is not null && (_lastNotice is null || (_isHeldBack == false && !_isQueueEmpty));
+
+    /// <summary>Whether nothing waits, and all receivers have acknowledged.</summary>
+    public bool IsSettled => _queue.Count == 0 && peer.OwnUnacknowledged == 0;
+
+    /// <summary>The time at which <see cref="Continue"/> has to be called, unless a message comes before.</summary>
+    public Instant NextDeadline => _lastNotice is PackStream.Demand ? peer.PackDueAt : Instant.Never;
+
+    private bool HasRoom => peer.OwnUnacknowledged < blueprint.Settings.Publish.MaxUnacknowledged && peer.HasRoomToPack;
+
+    public void QueueFilled() => _isQueueEmpty = false;
+
+    public void Handle(PackStream.Notice notice)
+    {
+        if (notice.From != _stream)
+            return;
+
+        _lastNotice = notice;
+        if (notice is not PackStream.Ended ended)
+            return;
+
+        _pack.Fail(new PeerUnavailableException("The peer's stream of broadcasts has failed. The message may still arrive by repair.", ended.Cause));
+        if (ended.Cause is null)
+        {
+            _queue.Close("The peer's stream of broadcasts has stopped, as it does when the actor system shuts down.");
+            return;
+        }
+
+        log.Error(ended.Cause, "The stream of broadcasts of peer {0} has failed, and starts again", peer.Self.Id.ShortId);
+        _stream = new PackStream(self, blueprint.Clock, blueprint.Materializer);
+    }
+
+    /// <summary>Makes the next pack if the stream wants one. Call it after every message, because each may have made room.</summary>
+    public void Continue(Instant now)
+    {
+        if (_lastNotice is PackStream.Demand demand && ((!_isQueueEmpty && HasRoom) || peer.PackDueAt <= now))
+            Supply(demand, now);
+
+        var isHeldBack = _lastNotice is PackStream.LinksFull || !HasRoom;
+        if (isHeldBack != _isHeldBack)
+            _queue.SetHeldBack(isHeldBack);
+
+        _isHeldBack = isHeldBack;
+    }
+
+    /// <summary>Ends the stream, and tells the callers whose answer cannot come any more. The queue stays as it is.</summary>
+    public void Stop(Exception cause)
+    {
+        _stream?.Stop();
+        (_stream, _lastNotice) = (null, null);
+        _pack.Fail(cause);
+        foreach (var publication in _acknowledged.Values)
+            publication.Fail(cause);
+
+        foreach (var progress in _progress.Values)
+            progress.Fail(cause);
+
+        _acknowledged.Clear();
+        _progress.Clear();
+    }
+
+    /// <summary>Tells the caller of an acknowledged broadcast how many peers it has reached.</summary>
+    public void Answer(ReachKnown reach)
+    {
+        if (_acknowledged.Remove(reach.Id, out var publication))
+            publication.Reached(reach);
+    }
+
+    /// <summary>Tells the caller of a large broadcast how much of it other peers have taken over.</summary>
+    public void Report(BroadcastProgressed progressed)
+    {
+        if (!_progress.TryGetValue(progressed.Id, out var reports))
+            return;
+
+        reports.Add(new BroadcastProgress(progressed.Bytes, progressed.Length));
+        if (progressed.Bytes == progressed.Length)
+            _progress.Remove(progressed.Id);
+    }
+
+    /// <summary>Payloads for open links go into the stream. The peer's actor sends everything else, and dials where it has to.</summary>
+    void IPeerOutput.Send(Contact to, Frame frame)
+    {
+        if (frame is BroadcastFrame payload && links.Find(to.Id) is { IsOpen: true } link)
+        {
+            blueprint.Observer?.ReportSent(payload);
+            _pack.Copies.Add((link, payload));
+        }
+        else
+        {
+            output.Send(to, frame);
+        }
+    }
+
+    void IPeerOutput.Signal(PeerSignal signal) => output.Signal(signal);
+
+    void IPeerOutput.Deliver(EnvelopeBody body, int hops) => output.Deliver(body, hops);
+
+    private void Supply(PackStream.Demand demand, Instant now)
+    {
+        _pack = new OutgoingPack();
+        for (var room = Pack.MaxMessages - peer.Unsent; room > 0 && _pack.Copies.Count == 0 && HasRoom; room--)
+        {
+            _isQueueEmpty = !_queue.TryTake(self, out var publication);
+            if (publication is null)
+                break;
+
+            Publish(publication, now);
+        }
+
+        if (_pack.Copies.Count == 0 && peer.PackDueAt <= now)
+            peer.SendPack(now, this);
+
+        _pack.SentTo = peer.LastSentTo;
+        if (_pack.Copies.Count > 0)
+        {
+            _lastNotice = null;
+            demand.Push(_pack);
+            return;
+        }
+
+        // The messages are in the open pack, or have gone another way. A caller that awaits each one can add the next to that pack.
+        _pack.Succeed();
+        if (!_isQueueEmpty)
+            self.Tell(PublishQueue.Filled.Instance);
+    }
+
+    private void Publish(Publication publication, Instant now)
+    {
+        try
+        {
+            if (publication is AcknowledgedPublication acknowledged)
+                PublishAlone(acknowledged, now);
+            else
+                PublishPacked(publication, now);
+        }
+        catch (ArgumentException wrong)
+        {
+            publication.Fail(wrong);
+            return;
+        }
+        catch (Exception crash)
+        {
+            // It has left the queue and may not be in the pack yet, so nobody else would tell its caller.
+            publication.Fail(PeerApplication.Failure(crash).Cause);
+            throw;
+        }
+
+        if (publication.Echo is { } echo)
+            echo.Actor.Tell(echo.Message);
+        else if (publication.ClientId is null)
+            blueprint.Memory.Subscribers.TellOwn(publication.Type, publication.Payload);
+    }
+
+    private void PublishAlone(AcknowledgedPublication publication, Instant now)
+    {
+        var (id, _) = peer.BroadcastAcknowledged(publication.Type, publication.Payload, publication.Limit, now, this);
+        _acknowledged[id] = publication;
+        if (MessageTraces.AreWanted)
+            MessageTraces.Published(id, publication.Type, peer.Self.Id.ShortId);
+    }
+
+    private void PublishPacked(Publication publication, Instant now)
+    {
+        var message = peer.BroadcastPacked(publication.Type, publication.Payload, publication.ClientId, now, this);
+        _pack.AddCaller(publication, message);
+        if (MessageTraces.AreWanted)
+            MessageTraces.Published(message.Id, message.Type, peer.Self.Id.ShortId);
+
+        if (publication.Progress is { } progress && peer.IsSending(message.Id))
+            _progress.Add(message.Id, progress);
+        else
+            publication.Progress?.Add(new BroadcastProgress(message.Payload.Length, message.Payload.Length));
+    }
+}

@@ -1,0 +1,148 @@
+using HyperToken.Overlay.Broadcast.Chunks;
+using HyperToken.Overlay.Broadcast.Packs;
+using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Broadcast.Signatures;
+using HyperToken.Overlay.Broadcast.Tree;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Strategy;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Overlay.Broadcast;
+
+/// <content>The peer's own broadcasts.</content>
+public sealed partial class BroadcastRouter
+{
+    /// <summary>Tree plan: the number of this peer's own messages that are not fully acknowledged.</summary>
+    public int OwnUnacknowledged => _tree.Own.Unacknowledged + _uplink.Count + _large.Own.Unfinished + Unsent;
+
+    /// <summary>
+    /// Tree plan: whether so many own messages are under way that the next one should wait. The limit follows how long acknowledgements
+    /// take.
+    /// </summary>
+    public bool IsWindowFull => UnderWay >= _window.Size || _large.Own.IsFull;
+
+    /// <summary>
+    /// Whether the open pack takes more messages. It goes on filling while the window is full, so the busier the network, the more
+    /// messages share a signature.
+    /// </summary>
+    internal bool HasRoom => UnderWay <= _window.Size && !_large.Own.IsFull;
+
+    /// <summary>The number of messages in the open pack.</summary>
+    internal int Unsent => _memory.Unsent?.Count ?? 0;
+
+    /// <summary>The time from which the host should send the open pack. Every input may change it.</summary>
+    internal Instant PackDueAt => Unsent == 0 ? Instant.Never : _memory.Unsent!.DueAt(UnderWay, _window.Size, DelaysAcks);
+
+    /// <summary>Signs this peer's messages, or null if the peers know each other without signatures.</summary>
+    internal MessageSigner? Signer { get; init; }
+
+    private int UnderWay => _tree.Own.UnderWay + _uplink.UnderWay;
+
+    /// <summary>Whether <see cref="BroadcastProgressed"/> signals will follow for a message of this peer, because it is large.</summary>
+    public bool IsSending(in MessageId id) => _large.Own.Contains(id);
+
+    /// <summary>Publishes a message of this peer.</summary>
+    /// <param name="body">The message.</param>
+    /// <param name="plan">The plan to use.</param>
+    /// <param name="reachLimit">
+    /// Tree and supernode plan: the time after which <see cref="ReachKnown"/> reports how many peers were reached, even if the
+    /// count is incomplete. Null if the count is not wanted.
+    /// </param>
+    /// <param name="neighbours">The peer's routing table and links.</param>
+    /// <param name="now">The current time.</param>
+    /// <param name="output">Receives the resulting frames and signals.</param>
+    /// <returns>The number of contacts that the message was sent to.</returns>
+    public int Publish(
+        EnvelopeBody body, BroadcastPlan plan, TimeSpan? reachLimit, PeerNeighbours neighbours, Instant now, IPeerOutput output)
+    {
+        ArgumentNullException.ThrowIfNull(body);
+        var turn = new TreeTurn(neighbours, now, output);
+        _counters.Published++;
+
+        if (_large.TryCut(body, plan, reachLimit, neighbours, now))
+            return Math.Min(PublishChunks(turn), Math.Max(1, neighbours.Table.Count));
+
+        return Publish(Seal([body], now), body.Origin, plan, reachLimit, first: null, turn);
+    }
+
+    /// <summary>Adds a message of this peer to the open pack. Returns false if that has to be sent first.</summary>
+    internal bool TryPack(EnvelopeBody message)
+    {
+        if (!(_memory.Unsent ??= new OpenPack()).TryAdd(message))
+            return false;
+
+        _counters.Published++;
+        return true;
+    }
+
+    /// <summary>Sends the open pack, which must not be empty.</summary>
+    /// <returns>The number of contacts that it was sent to.</returns>
+    internal int SendPack(BroadcastPlan plan, in TreeTurn turn)
+    {
+        var messages = _memory.Unsent!.Close(turn.Now);
+        return Publish(Seal(messages, turn.Now), messages[0].Origin, plan, reachLimit: null, first: null, turn);
+    }
+
+    /// <summary>Sends the next chunks of this peer's large messages, as many as may be under way.</summary>
+    /// <returns>The number of contacts that a chunk was sent to, each counted once for every chunk.</returns>
+    private int PublishChunks(in TreeTurn turn)
+    {
+        var sentTo = 0;
+        while (_large.Own.TryNext(out var chunk, out var message))
+        {
+            var held = Seal([chunk], turn.Now);
+
+            // This peer spreads the last chunk itself if the application wants to know how many peers it reaches.
+            var reachLimit = message.IsSent ? message.ReachLimit : null;
+            var first = reachLimit is null && IsAlongTree(message.Plan)
+                ? (message.FirstPeers ??= new FirstPeers(turn.Neighbours.Table, _tree.Timeouts, held.Needs, message.Chunks, _random)).Next()
+                : null;
+            sentTo += Publish(held, chunk.Origin, message.Plan, reachLimit, first, turn);
+        }
+
+        _large.Own.Report(turn.Output);
+        return sentTo;
+    }
+
+    /// <param name="held">The message, or a chunk of a large one.</param>
+    /// <param name="origin">This peer.</param>
+    /// <param name="plan">The plan to use.</param>
+    /// <param name="reachLimit">The time after which the number of reached peers is reported, or null if it is not wanted.</param>
+    /// <param name="first">The peer that spreads a chunk, or null if this peer does.</param>
+    /// <param name="turn">The peer's neighbours, the current time and the output.</param>
+    private int Publish(HeldMessage held, in PeerId origin, BroadcastPlan plan, TimeSpan? reachLimit, Contact? first, in TreeTurn turn)
+    {
+        if (turn.Neighbours.IsLeaf)
+            return _uplink.Publish(held, reachLimit, turn.Neighbours, turn.Now, turn.Output);
+
+        var sentTo = ToLeaves(held, origin, origin, turn);
+        if (first is not null)
+        {
+            _tree.PublishThrough(first, held, plan, turn);
+            return sentTo + 1;
+        }
+
+        if (IsAlongTree(plan))
+            sentTo += _tree.Publish(held, plan, reachLimit, turn);
+        else
+            sentTo += Gossip(held, new HopHeader(held.Id, plan, (byte)(_settings.TimeToLive - 1), 1), origin, from: null, turn);
+
+        // Nobody is going to acknowledge it.
+        if (held.Work is not TreeMessage { IsOwnUnacknowledged: true })
+            _large.Own.Settled(held, turn.Now);
+
+        return sentTo;
+    }
+
+    private void PublishHandIns(in TreeTurn turn)
+    {
+        foreach (var (held, reachLimit) in _uplink.TakeAll(turn.Now))
+        {
+            Publish(held, turn.Neighbours.Table.Self, BroadcastPlan.Supernode, reachLimit, first: null, turn);
+        }
+    }
+
+    private HeldMessage Seal(EnvelopeBody[] messages, Instant now) =>
+        _memory.HoldOwn(Envelope.Seal(messages, Signer?.Prove(messages)), messages, now);
+}

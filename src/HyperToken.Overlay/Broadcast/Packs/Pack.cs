@@ -1,0 +1,60 @@
+using System.Buffers;
+using HyperToken.Overlay.Broadcast.Chunks;
+using HyperToken.Overlay.Broadcast.Signatures;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Overlay.Broadcast.Packs;
+
+/// <summary>
+/// A pack is a run of consecutive broadcasts of one origin in one envelope. Peers sign, send, acknowledge, keep and repair it as one.
+/// It has the id of its last message, and the signature that its messages would share if each had an envelope of its own. So any
+/// holder can unpack it for a peer that knows no packs, and that peer's answer to the last message counts for the whole pack.
+/// </summary>
+internal static class Pack
+{
+    /// <summary>Peers that know no packs accept no more messages under one signature.</summary>
+    public const int MaxMessages = MessageProof.MaxCount;
+
+    /// <summary>The maximum length of the messages. With its headers, a pack stays below 32 KiB, which every link writes in one piece.</summary>
+    public const int MaxBytes = 30 << 10;
+
+    /// <summary>Longer messages travel alone, so that short ones can pass them on a link.</summary>
+    private const int MaxMessageBytes = 8 << 10;
+
+    /// <summary>Whether a message is short enough to share an envelope.</summary>
+    public static bool Takes(ReadOnlyMemory<byte> payload, string? clientId) => payload.Length + (clientId?.Length ?? 0) <= MaxMessageBytes;
+
+    /// <summary>Builds the hash tree whose root the origin signs.</summary>
+    public static HashTree TreeOf(ReadOnlySpan<EnvelopeBody> messages)
+    {
+        var hashes = new byte[messages.Length * HashTree.HashBytes];
+        for (var i = 0; i < messages.Length; i++)
+        {
+            var length = EnvelopeCodec.LengthOfBody(messages[i]);
+            var encoded = ArrayPool<byte>.Shared.Rent(length);
+            EnvelopeCodec.WriteBody(messages[i], encoded);
+            MessageProof.HashOf(messages[i], encoded.AsSpan(0, length), hashes.AsSpan(i * HashTree.HashBytes));
+            ArrayPool<byte>.Shared.Return(encoded);
+        }
+
+        return new HashTree(hashes);
+    }
+
+    /// <summary>Returns a frame for each message of a pack, with the origin's signature. Any other frame comes back as it is.</summary>
+    public static BroadcastFrame[] Unpack(BroadcastFrame frame)
+    {
+        if (!frame.Envelope.TryOpenAll(out var messages) || messages.Length == 1)
+            return [frame];
+
+        var tree = messages[0].Proof is null ? null : TreeOf(messages);
+        var frames = new BroadcastFrame[messages.Length];
+        for (var i = 0; i < frames.Length; i++)
+        {
+            var proof = tree is null ? null : messages[i].Proof! with { Index = i, Count = frames.Length, Path = tree.PathOf(i) };
+            var envelope = Envelope.FromWire(EnvelopeCodec.Wrap(EnvelopeCodec.EncodeBody(messages[i]), proof));
+            frames[i] = new BroadcastFrame(frame.Header with { Id = messages[i].Id }, envelope);
+        }
+
+        return frames;
+    }
+}

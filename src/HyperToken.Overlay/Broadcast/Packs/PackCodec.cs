@@ -1,0 +1,159 @@
+using System.Buffers.Binary;
+using System.Diagnostics.CodeAnalysis;
+using System.Text;
+using System.Text.Unicode;
+using Google.Protobuf;
+using HyperToken.Overlay.Broadcast.Signatures;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire;
+using Messages = HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Broadcast.Packs;
+
+/// <summary>Encodes and decodes the envelope of a pack (message <c>Pack</c> of overlay.proto).</summary>
+internal static class PackCodec
+{
+    private const byte PackTag = (Messages.Envelope.PackFieldNumber << 3) | (int)WireFormat.WireType.LengthDelimited;
+
+    /// <summary>A longer envelope could hold a message that, once unpacked, no longer fits into a frame.</summary>
+    private const int MaxEnvelopeBytes = 32 << 10;
+
+    /// <summary>Whether an envelope begins like that of a pack.</summary>
+    public static bool BeginsPack(ReadOnlySpan<byte> envelope) => envelope is [PackTag, ..];
+
+    /// <summary>The number of bytes that a message adds to a pack.</summary>
+    /// <param name="message">The message.</param>
+    /// <param name="before">The message before it, or null for the first.</param>
+    public static int LengthOf(EnvelopeBody message, EnvelopeBody? before) => ProtobufWriter.LengthOfContent(LengthOfFields(message, before));
+
+    /// <summary>Encodes consecutive messages that have the same origin and time.</summary>
+    public static byte[] Encode(ReadOnlySpan<EnvelopeBody> messages, MessageProof? proof)
+    {
+        var length = EnvelopeCodec.LengthOfHead(messages[0]);
+        for (var i = 0; i < messages.Length; i++)
+            length += LengthOf(messages[i], i == 0 ? null : messages[i - 1]);
+
+        var bytes = new byte[ProtobufWriter.LengthOfContent(length) + EnvelopeCodec.LengthOfProof(proof)];
+        var writer = new ProtobufWriter(bytes);
+        writer.BeginField(Messages.Envelope.PackFieldNumber, length);
+        EnvelopeCodec.WriteHead(ref writer, messages[0]);
+        for (var i = 0; i < messages.Length; i++)
+            Write(ref writer, messages[i], i == 0 ? null : messages[i - 1]);
+
+        EnvelopeCodec.WriteProof(ref writer, proof);
+        return bytes;
+    }
+
+    /// <summary>Decodes a pack without copying its payloads. Each message gets the proof of the whole pack, which has not been checked.</summary>
+    public static bool TryDecode(ReadOnlyMemory<byte> envelope, [NotNullWhen(true)] out EnvelopeBody[]? messages)
+    {
+        messages = null;
+
+        // An envelope with a body is a single message, whatever else it holds: older peers forward it as one.
+        if (!BeginsPack(envelope.Span)
+            || envelope.Length > MaxEnvelopeBytes
+            || !ProtobufReader.TryReadField(ref envelope, out _, out _, out var pack)
+            || !EnvelopeCodec.TrySplit(envelope, out var body, out var proof)
+            || !body.IsEmpty
+            || proof is { Count: > 1 } or { Path.IsEmpty: false }
+            || !TryReadHead(pack, proof, out var before, out var count))
+            return false;
+
+        var read = new EnvelopeBody[count];
+        for (var i = 0; ProtobufReader.TryReadField(ref pack, out var field, out _, out var content);)
+        {
+            if (field != Messages.Pack.MessagesFieldNumber)
+                continue;
+            if (ReadMessage(content, before) is not { } message)
+                return false;
+
+            read[i++] = before = message;
+        }
+
+        messages = read;
+        return true;
+    }
+
+    private static int LengthOfFields(EnvelopeBody message, EnvelopeBody? before) =>
+        (message.Type == before?.Type ? 0 : ProtobufWriter.LengthOfText(message.Type))
+        + ProtobufWriter.LengthOfContent(message.Payload.Length)
+        + (message.ClientId is null ? 0 : ProtobufWriter.LengthOfText(message.ClientId));
+
+    private static void Write(ref ProtobufWriter writer, EnvelopeBody message, EnvelopeBody? before)
+    {
+        writer.BeginField(Messages.Pack.MessagesFieldNumber, LengthOfFields(message, before));
+        if (message.Type != before?.Type)
+            writer.WriteText(Messages.PackedMessage.TypeFieldNumber, message.Type);
+
+        writer.WriteField(Messages.PackedMessage.PayloadFieldNumber, message.Payload.Span);
+        if (message.ClientId is not null)
+            writer.WriteText(Messages.PackedMessage.ClientIdFieldNumber, message.ClientId);
+    }
+
+    /// <summary>Counts the messages, and returns what they have in common as an empty message that comes before the first.</summary>
+    private static bool TryReadHead(ReadOnlyMemory<byte> pack, MessageProof? proof, [NotNullWhen(true)] out EnvelopeBody? head, out int count)
+    {
+        (head, count) = (null, 0);
+        ReadOnlyMemory<byte> origin = default;
+        ulong incarnation = 0, first = 0, created = 0;
+        while (!pack.IsEmpty)
+        {
+            if (!ProtobufReader.TryReadField(ref pack, out var field, out var number, out var content))
+                return false;
+
+            switch (field)
+            {
+                case Messages.Pack.OriginFieldNumber:
+                    origin = content;
+                    break;
+                case Messages.Pack.IncarnationFieldNumber when !BinaryPrimitives.TryReadUInt64LittleEndian(content.Span, out incarnation):
+                case Messages.Pack.StreamFieldNumber when number != 0:
+                    return false;
+                case Messages.Pack.FirstSequenceFieldNumber:
+                    first = number;
+                    break;
+                case Messages.Pack.CreatedMicrosFieldNumber:
+                    created = number;
+                    break;
+                case Messages.Pack.MessagesFieldNumber:
+                    count++;
+                    break;
+            }
+        }
+
+        if (origin.Length != PeerId.Size || count is < 2 or > Pack.MaxMessages || first == 0 || first > EnvelopeBody.FirstDirectSequence - (ulong)count)
+            return false;
+
+        head = new EnvelopeBody(new PeerId(origin.Span), incarnation, first - 1, (long)created, Type: "", Payload: default) { Proof = proof };
+        return true;
+    }
+
+    private static EnvelopeBody? ReadMessage(ReadOnlyMemory<byte> fields, EnvelopeBody before)
+    {
+        var (type, payload, clientId) = (before.Type, ReadOnlyMemory<byte>.Empty, (string?)null);
+        while (!fields.IsEmpty)
+        {
+            if (!ProtobufReader.TryReadField(ref fields, out var field, out _, out var content))
+                return null;
+
+            switch (field)
+            {
+                case Messages.PackedMessage.PayloadFieldNumber:
+                    payload = content;
+                    break;
+                case Messages.PackedMessage.TypeFieldNumber or Messages.PackedMessage.ClientIdFieldNumber when !Utf8.IsValid(content.Span):
+                    return null;
+                case Messages.PackedMessage.TypeFieldNumber:
+                    type = Encoding.UTF8.GetString(content.Span);
+                    break;
+                case Messages.PackedMessage.ClientIdFieldNumber:
+                    clientId = content.IsEmpty ? null : Encoding.UTF8.GetString(content.Span);
+                    break;
+            }
+        }
+
+        return type.Length > EnvelopeBody.MaxTypeLength
+            ? null
+            : before with { Sequence = before.Sequence + 1, Type = type, Payload = payload, ClientId = clientId };
+    }
+}

@@ -1,0 +1,69 @@
+using Akka.Actor;
+using Akka.Streams;
+using Akka.Streams.Dsl;
+using Akka.Streams.TestKit;
+using HyperToken.Links;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Strategy;
+using HyperToken.Overlay.Wire;
+using HyperToken.Peers;
+using HyperToken.Publishing;
+
+namespace HyperToken.Tests.Publishing;
+
+public sealed class FanOutSinkTests : LiveTestKit
+{
+    private readonly FakeLink[] _links = [new(0), new(1), new(2)];
+    private readonly TestPublisher.Probe<OutgoingPack> _packs;
+
+    public FanOutSinkTests() => _packs = this.SourceProbe<OutgoingPack>()
+        .To(new FanOutSink(new PeerClock(), () => TestActor.Tell("full"), (to, _) => TestActor.Tell(to)))
+        .WithAttributes(Attributes.CreateInputBuffer(1, 1))
+        .Run(Sys.Materializer());
+
+    [Fact]
+    public async Task Demand_should_end_while_most_links_are_full()
+    {
+        _links[0].IsFull = _links[1].IsFull = true;
+        await _packs.SendNextAsync(NewPack());
+        await ExpectMsgAsync("full");
+
+        // This one stays in the buffer between the probe and the sink.
+        await _packs.SendNextAsync(NewPack());
+        await _packs.ExpectNoMsgAsync(TimeSpan.FromMilliseconds(100));
+        Assert.Equal(0, _packs.Pending);
+        Assert.All(_links, link => Assert.Single(link.Packs));
+
+        _links[1].IsFull = false;
+        Assert.Equal(1, await _packs.ExpectRequestAsync());
+    }
+
+    [Fact]
+    public async Task One_full_link_should_hold_nobody_up()
+    {
+        _links[0].IsFull = true;
+        for (var i = 0; i < 100; i++)
+            await _packs.SendNextAsync(NewPack());
+
+        await AwaitAssertAsync(() => Assert.Equal(100, _links[2].Packs.Count), Patience);
+    }
+
+    [Fact]
+    public async Task A_frame_whose_link_has_closed_should_go_back_to_the_peer()
+    {
+        _links[1].Close(LinkCloseReason.Gone);
+        await _packs.SendNextAsync(NewPack());
+
+        await ExpectMsgAsync(_links[1].Remote);
+    }
+
+    private OutgoingPack NewPack()
+    {
+        var envelope = Overlay.Broadcast.Envelope.Seal(new EnvelopeBody(default, 1, 1, 0, "line", default));
+        var pack = new OutgoingPack();
+        foreach (var link in _links)
+            pack.Copies.Add((link, new BroadcastFrame(new HopHeader(envelope.Id, BroadcastPlan.Tree, 1, 1), envelope)));
+
+        return pack;
+    }
+}
