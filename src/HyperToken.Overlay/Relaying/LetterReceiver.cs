@@ -41,7 +41,7 @@ internal sealed class LetterReceiver(RelaySettings settings, ClientList clients,
         while (relay.Early.Next(relay.Version, now) is { } letters)
         {
             foreach (var letter in letters.Letters_)
-                Deliver(letter.Target, RemoteMessage.TryRead(letter.Client, letter.Message.Memory, relay.Id)?.From(letter.Client));
+                Deliver(letter.Target, RemoteMessage.TryRead(letter.Client, letter.Message.Memory, relay.Id, settings.MaxUnpackedBytes)?.From(letter.Client));
         }
 
         if (relay.Early.NextDeadline == Instant.Never)

@@ -107,7 +107,7 @@ internal sealed class OverlayReceiver(
     private void HearClient(string client, ReadOnlyMemory<byte> bytes, in PeerId origin, RemoteRelay? relay, Audience audience)
     {
         var hasModule = relay?.Clients.GetValueOrDefault(client)?.ModuleVersion > 0;
-        var message = RemoteMessage.TryRead(client, bytes, origin, hasModule);
+        var message = RemoteMessage.TryRead(client, bytes, origin, settings.MaxUnpackedBytes, hasModule);
         Say(message?.From(client), audience, message?.DirectPeerIds);
     }
 

@@ -65,6 +65,12 @@ public sealed record RelaySettings
     /// </summary>
     public int MaxPayloadBytes { get; init; } = 1 << 20;
 
+    /// <summary>
+    /// The maximum length in bytes to which a compressed message from a client of another relay is unpacked. HyperToken.Relay raises it to the limit
+    /// for its own clients (<c>hypertoken.relay.max-message</c>).
+    /// </summary>
+    public int MaxUnpackedBytes { get; init; } = ClientMessage.DefaultMaxBytes;
+
     /// <summary>The maximum number of other relays, at least 1. Further ones are ignored.</summary>
     public int MaxRelays { get; init; } = 1024;
 

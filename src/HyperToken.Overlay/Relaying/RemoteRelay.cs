@@ -110,13 +110,14 @@ internal static class RemoteMessage
     /// <param name="client">The id of the client that is said to have sent the message.</param>
     /// <param name="bytes">The message as the client sent it.</param>
     /// <param name="relay">The relay that passed it on.</param>
+    /// <param name="maxUnpackedBytes">The maximum length of a compressed message when it is unpacked.</param>
     /// <param name="hasModule">Whether the client uses <c>hypertoken.js</c>.</param>
     /// <returns>
     /// The message, or null if the client does not belong to that relay, the message is unreadable, or only relays may send it.
     /// </returns>
-    public static ClientMessage? TryRead(string client, ReadOnlyMemory<byte> bytes, in PeerId relay, bool hasModule = false) =>
+    public static ClientMessage? TryRead(string client, ReadOnlyMemory<byte> bytes, in PeerId relay, int maxUnpackedBytes, bool hasModule = false) =>
         ClientId.TryReadHome(client, out var home) && home == relay.Prefix
-        && ClientMessage.TryRead(bytes, ClientMessage.DefaultMaxBytes, hasModule, out var message) is null && !ServerNotices.IsReserved(message!.Type)
+        && ClientMessage.TryRead(bytes, maxUnpackedBytes, hasModule, out var message) is null && !ServerNotices.IsReserved(message!.Type)
             ? message
             : null;
 }

@@ -42,6 +42,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         var settings = memory.Settings.Relay with
         {
             MaxPayloadBytes = memory.Peer.Settings.Peer.Broadcast.MaxPayloadBytes,
+            MaxUnpackedBytes = Math.Max(memory.Settings.Relay.MaxUnpackedBytes, memory.Settings.MaxMessageBytes),
             RateLimit = memory.Settings.MessageLimit is { } limit ? (limit.MaxMessages, limit.Window) : null,
         };
         _relay = new RelayComponent(memory.Peer.Id, settings, () => BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)))

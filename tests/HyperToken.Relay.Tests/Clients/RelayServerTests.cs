@@ -192,6 +192,28 @@ public sealed class RelayServerTests
         await witness.ReadUntilAsync($"{{\"targetPeerId\":\"{witness.Id}\",\"fromPeerId\":\"{after.Id}\"}}");
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_compressed_message_of_2_MiB_should_reach_the_clients_of_other_relays(bool isForOne)
+    {
+        await using var relay = await TestRelay.StartAsync();
+        await using var other = await TestRelay.StartAsync(seed: relay);
+        using var receiver = await other.ConnectAsync();
+        using var sender = await relay.ConnectAsync();
+        await sender.ReadUntilAsync(receiver.Id);
+        var text = new string('x', 2 << 20);
+        byte[] message =
+        [
+            0, 0x82, .. Binary.Text(isForOne ? "targetPeerId" : "type"), .. Binary.Text(receiver.Id),
+            .. Binary.Text("payload"), 0xdb, 0, 0x20, 0, 0, .. Encoding.ASCII.GetBytes(text),
+        ];
+
+        await sender.SendAsync(Opcode.Binary, Binary.Compress(message));
+
+        await receiver.ReadUntilAsync(text);
+    }
+
     [Fact]
     public async Task Clients_that_break_while_they_are_written_to_should_disturb_nobody()
     {
