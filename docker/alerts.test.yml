@@ -42,7 +42,7 @@ tests:
         alertname: HyperTokenSplit
         exp_alerts:
           - exp_labels: { job: hypertoken }
-            exp_annotations: { summary: "Peers see networks of different sizes: the network may be in two pieces" }
+            exp_annotations: { summary: "Some peers see only a part of the network: it may be in pieces" }
 
   - name: a peer that gets less than the others
     interval: 1m
@@ -59,3 +59,34 @@ tests:
         exp_alerts:
           - exp_labels: { job: hypertoken, instance: a }
             exp_annotations: { summary: "a gets less than half of what the others get" }
+
+  - name: seven peers, cut four to three
+    interval: 1m
+    input_series:
+      - { series: 'hypertoken_network_peers{job="hypertoken", instance="a"}', values: "4x10" }
+      - { series: 'hypertoken_network_peers{job="hypertoken", instance="b"}', values: "4x10" }
+      - { series: 'hypertoken_network_peers{job="hypertoken", instance="c"}', values: "4x10" }
+      - { series: 'hypertoken_network_peers{job="hypertoken", instance="d"}', values: "4x10" }
+      - { series: 'hypertoken_network_peers{job="hypertoken", instance="e"}', values: "3x10" }
+      - { series: 'hypertoken_network_peers{job="hypertoken", instance="f"}', values: "3x10" }
+      - { series: 'hypertoken_network_peers{job="hypertoken", instance="g"}', values: "3x10" }
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: HyperTokenSplit
+        exp_alerts:
+          - exp_labels: { job: hypertoken }
+            exp_annotations: { summary: "Some peers see only a part of the network: it may be in pieces" }
+
+  - name: two equal halves
+    interval: 1m
+    input_series:
+      - { series: 'hypertoken_network_peers{job="hypertoken", instance="a"}', values: "2x10" }
+      - { series: 'hypertoken_network_peers{job="hypertoken", instance="b"}', values: "2x10" }
+      - { series: 'hypertoken_network_peers{job="hypertoken", instance="c"}', values: "2x10" }
+      - { series: 'hypertoken_network_peers{job="hypertoken", instance="d"}', values: "2x10" }
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: HyperTokenSplit
+        exp_alerts:
+          - exp_labels: { job: hypertoken }
+            exp_annotations: { summary: "Some peers see only a part of the network: it may be in pieces" }

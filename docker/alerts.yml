@@ -15,11 +15,14 @@ groups:
           summary: "{{ $labels.instance }} has no link to any other peer"
 
       # The estimates of small networks are exact. Those of large ones differ by some percent.
+      # In pieces of about the same size the estimates agree, but Prometheus reaches twice as many peers as they see.
       - alert: HyperTokenSplit
-        expr: max by (job) (hypertoken_network_peers) > 1.5 * min by (job) (hypertoken_network_peers)
+        expr: >-
+          max by (job) (hypertoken_network_peers) > 1.5 * min by (job) (hypertoken_network_peers)
+          or avg by (job) (hypertoken_network_peers) < 0.6 * count by (job) (hypertoken_network_peers)
         for: 5m
         annotations:
-          summary: "Peers see networks of different sizes: the network may be in two pieces"
+          summary: "Some peers see only a part of the network: it may be in pieces"
 
       # A peer does not receive what it publishes itself.
       - alert: HyperTokenMissesMessages
