@@ -32,8 +32,8 @@ internal sealed class JoinOptions
     /// <summary>Explains <c>--join</c> below the options.</summary>
     public const string Help = """
         Addresses of bootstrap peers (--join):
-          ws://host:port   the address that a peer or relay prints when it starts; also wss://. A bare host:port is enough
-          dns://name:port  all addresses of a name, resolved again as long as the peer knows nobody
+          ws://host:port   the address that a peer or relay prints when it starts; wss:// with TLS. A bare host:port means ws://
+          dns://name:port  all addresses of a name, without TLS; resolved again as long as the peer knows nobody
           file:PATH        a file with one address per line, read again as long as the peer knows nobody
         """;
 

@@ -94,7 +94,7 @@ public sealed class NetworkLinkTests : IAsyncLifetime
         await Patience.UntilAsync(() => b.Received.Contains("hello"), "b has the message");
 
         Assert.Contains("it belongs to a network with a secret, and this peer has none", (await Assert.ThrowsAsync<DialException>(() => stranger.JoinAsync(a))).Message);
-        Assert.Contains("it does not know this network's secret", (await Assert.ThrowsAsync<DialException>(() => a.JoinAsync(stranger))).Message);
+        Assert.Contains("it and this peer do not have the same secret", (await Assert.ThrowsAsync<DialException>(() => a.JoinAsync(stranger))).Message);
         Assert.Single((await a.Peer.InspectAsync()).Links);
     }
 

@@ -97,7 +97,7 @@ internal sealed class ChannelHandshake(KeyPair keys, RecentChallenges sent, Hype
     private string Describe(HandshakeError error) => error switch
     {
         HandshakeError.OtherNetwork when settings.NetworkSecret is null => "it belongs to a network with a secret, and this peer has none (hypertoken.network-secret).",
-        HandshakeError.OtherNetwork => "it does not know this network's secret (hypertoken.network-secret).",
+        HandshakeError.OtherNetwork => "it and this peer do not have the same secret. Compare hypertoken.network-secret (--secret-file) of both.",
         HandshakeError.Version => "it speaks no version of the protocol that this peer speaks.",
         HandshakeError.Self => "it is this peer itself.",
         HandshakeError.WrongPeer => "it is another peer than the one that was dialled.",

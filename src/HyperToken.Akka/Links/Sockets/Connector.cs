@@ -74,7 +74,16 @@ internal sealed class Connector(IReadOnlyList<IDialler> diallers, Dials dials, I
         DiallerFor(contact.Address)!.DialAsync(contact.Address, contact.Id, _stop.Token).PipeTo(
             transport,
             success: reached => new Dialled(contact, reached.Channel, IntroducedTo: null),
-            failure: failure => new DialFailed(contact, failure.Message));
+            failure: failure => Failed(contact, failure));
+
+    private DialFailed Failed(Contact contact, Exception failure)
+    {
+        // Contacts that are gone are routine. A wrong certificate stays until an operator replaces it.
+        if (failure is DialException { IsTlsFailure: true })
+            limits.WarnOf(nameof(DialException.IsTlsFailure), failure.Message);
+
+        return new DialFailed(contact, failure.Message);
+    }
 
     /// <summary>A connection is open, and the other side has proven who it is.</summary>
     internal sealed record Dialled(Contact Contact, IByteChannel Channel, IActorRef? IntroducedTo)

@@ -12,11 +12,10 @@ internal static class HappyEyeballs
     /// <summary>How long an address has before the next one is tried beside it.</summary>
     private static readonly TimeSpan HeadStart = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Connects to a host by TCP.</summary>
-    /// <exception cref="SocketException">The name has no address, or none of them answers.</exception>
-    public static async ValueTask<Stream> ConnectAsync(DnsEndPoint host, CancellationToken stop)
+    /// <summary>Connects to one of the addresses of a host by TCP.</summary>
+    /// <exception cref="SocketException">There is no address, or none of them answers.</exception>
+    public static async ValueTask<Stream> ConnectAsync(IReadOnlyList<IPAddress> addresses, int port, CancellationToken stop)
     {
-        var addresses = await Dns.GetHostAddressesAsync(host.Host, host.AddressFamily, stop).ConfigureAwait(false);
         return await RaceAsync(InTurns(addresses), HeadStart, OpenAsync, stop).ConfigureAwait(false);
 
         async Task<Stream> OpenAsync(IPAddress address, CancellationToken lost)
@@ -24,7 +23,7 @@ internal static class HappyEyeballs
             var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
             try
             {
-                await socket.ConnectAsync(address, host.Port, lost).ConfigureAwait(false);
+                await socket.ConnectAsync(address, port, lost).ConfigureAwait(false);
                 return new NetworkStream(socket, ownsSocket: true);
             }
             catch

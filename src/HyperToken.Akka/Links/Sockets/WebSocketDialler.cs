@@ -1,5 +1,7 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Net.WebSockets;
+using System.Security.Authentication;
 using HyperToken.Configuration;
 using HyperToken.Links.Channels;
 using HyperToken.Overlay.Identity;
@@ -17,16 +19,18 @@ internal sealed class WebSocketDialler : IDialler
 
     private readonly ChannelHandshake _handshake;
     private readonly LinkSettings _settings;
-    private readonly HttpMessageInvoker _direct;
-    private readonly HttpMessageInvoker _proxied;
 
     public WebSocketDialler(KeyPair keys, RecentChallenges challenges, HyperTokenSettings settings)
     {
         _handshake = new ChannelHandshake(keys, challenges, settings);
         _settings = settings.Link;
-        _direct = Invoker(proxy: null);
-        _proxied = Invoker(EnvironmentProxy.Instance);
     }
+
+    /// <summary>Finds the addresses of a name.</summary>
+    public Func<string, CancellationToken, Task<IPAddress[]>> Resolve { get; init; } = Dns.GetHostAddressesAsync;
+
+    /// <summary>How long that may take. A resolver waits 5 s for each dead name server before it asks the next.</summary>
+    public TimeSpan ResolveLimit { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>Whether an address leads over the network.</summary>
     public static bool Reaches(string address) =>
@@ -53,13 +57,13 @@ internal sealed class WebSocketDialler : IDialler
         WebSocketChannel? channel = null;
         try
         {
-            channel = new WebSocketChannel(await ConnectAsync(uri, limit.Token).ConfigureAwait(false), uri.Authority, _settings.PipeBytes);
+            channel = new WebSocketChannel(await ConnectAsync(uri, limit).ConfigureAwait(false), uri.Authority, _settings.PipeBytes);
             return (channel, await _handshake.RunAsync(channel, isDialler: true, expected, limit.Token).ConfigureAwait(false));
         }
         catch (Exception failure) when (failure is not DialException)
         {
             channel?.Close(LinkCloseReason.Gone);
-            throw new DialException($"{address} cannot be reached: {Describe(failure)}", failure);
+            throw new DialException($"{address} cannot be reached: {Describe(failure, uri)}", failure) { IsTlsFailure = IsTlsFailure(failure) };
         }
         catch
         {
@@ -68,35 +72,34 @@ internal sealed class WebSocketDialler : IDialler
         }
     }
 
-    private HttpMessageInvoker Invoker(IWebProxy? proxy) => new(new SocketsHttpHandler
-    {
-        ConnectCallback = (context, stop) => HappyEyeballs.ConnectAsync(context.DnsEndPoint, stop),
-        ConnectTimeout = _settings.HandshakeTimeout,
-        PooledConnectionLifetime = TimeSpan.Zero,
-        Proxy = proxy,
-        UseProxy = proxy is not null,
-        AllowAutoRedirect = false,
-        UseCookies = false,
-    });
-
-    private async Task<WebSocket> ConnectAsync(Uri uri, CancellationToken limit)
+    private async Task<WebSocket> ConnectAsync(Uri uri, CancellationTokenSource limit)
     {
         if (EnvironmentProxy.Instance.IsBypassed(uri))
-            return await ConnectAsync(uri, _direct, limit).ConfigureAwait(false);
+            return await ConnectAsync(uri, proxy: null, limit).ConfigureAwait(false);
 
         try
         {
-            return await ConnectAsync(uri, _proxied, limit).ConfigureAwait(false);
+            return await ConnectAsync(uri, EnvironmentProxy.Instance, limit).ConfigureAwait(false);
         }
         catch (WebSocketException) when (!limit.IsCancellationRequested)
         {
             // The proxy may not know hosts of this network, and nobody has named them in NO_PROXY.
-            return await ConnectAsync(uri, _direct, limit).ConfigureAwait(false);
+            return await ConnectAsync(uri, proxy: null, limit).ConfigureAwait(false);
         }
     }
 
-    private async Task<WebSocket> ConnectAsync(Uri uri, HttpMessageInvoker http, CancellationToken limit)
+    private async Task<WebSocket> ConnectAsync(Uri uri, IWebProxy? proxy, CancellationTokenSource limit)
     {
+        using var http = new HttpMessageInvoker(new SocketsHttpHandler
+        {
+            ConnectCallback = (context, _) => OpenAsync(context.DnsEndPoint, limit),
+            ConnectTimeout = ResolveLimit + _settings.HandshakeTimeout,
+            PooledConnectionLifetime = TimeSpan.Zero,
+            Proxy = proxy,
+            UseProxy = proxy is not null,
+            AllowAutoRedirect = false,
+            UseCookies = false,
+        });
         var socket = new ClientWebSocket();
         socket.Options.KeepAliveInterval = _settings.KeepAlive;
         socket.Options.KeepAliveTimeout = _settings.KeepAlive;
@@ -104,30 +107,70 @@ internal sealed class WebSocketDialler : IDialler
         socket.Options.AddSubProtocol(Protocol);
         try
         {
-            await socket.ConnectAsync(uri, http, limit).ConfigureAwait(false);
+            await socket.ConnectAsync(uri, http, limit.Token).ConfigureAwait(false);
             return socket;
         }
         catch (Exception refused)
         {
             var status = socket.HttpStatusCode;
             socket.Dispose();
-            if (Explain(status) is { } reason)
+            if (Explain(status, uri) is { } reason)
                 throw new DialException($"{uri} cannot be reached: {reason}", refused);
 
             throw;
         }
     }
 
-    /// <summary>Says what an answer of the other web server means; null if its own words say more.</summary>
-    private static string? Explain(HttpStatusCode status) => status switch
+    /// <summary>Opens the TCP connection. The other side's time begins when its name is resolved: a slow name server is not its fault.</summary>
+    private async ValueTask<Stream> OpenAsync(DnsEndPoint host, CancellationTokenSource limit)
     {
+        IPAddress[] addresses;
+        limit.CancelAfter(Timeout.InfiniteTimeSpan);
+        try
+        {
+            addresses = await Resolve(host.Host, limit.Token).WaitAsync(ResolveLimit, limit.Token).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            throw new TimeoutException($"no name server has answered for {host.Host} within {ResolveLimit.TotalSeconds:0.#} s.");
+        }
+        catch (SocketException unknown)
+        {
+            throw new HttpRequestException(HttpRequestError.NameResolutionError, $"the name {host.Host} cannot be resolved: {unknown.Message}");
+        }
+        finally
+        {
+            limit.CancelAfter(_settings.HandshakeTimeout);
+        }
+
+        return await HappyEyeballs.ConnectAsync(addresses, host.Port, limit.Token).ConfigureAwait(false);
+    }
+
+    /// <summary>Says what an answer of the other web server means; null if its own words say more.</summary>
+    private static string? Explain(HttpStatusCode status, Uri uri) => status switch
+    {
+        HttpStatusCode.BadRequest when uri.Scheme == Uri.UriSchemeWs => $"it answers with status 400. {TlsAdvice(uri)}",
         HttpStatusCode.NotFound => "there is no peer at this path. Most peers listen at /overlay.",
         HttpStatusCode.TooManyRequests => "it takes no more connections from this address.",
         HttpStatusCode.ServiceUnavailable => "it takes no more connections now.",
         _ => null,
     };
 
-    private string Describe(Exception failure) => failure is OperationCanceledException
-        ? $"it did not answer within {_settings.HandshakeTimeout.TotalSeconds:0.#} s."
-        : $"{failure.GetBaseException().Message.TrimEnd('.')}.";
+    private string Describe(Exception failure, Uri uri)
+    {
+        var cause = $"{failure.GetBaseException().Message.TrimEnd('.')}.";
+        return failure switch
+        {
+            OperationCanceledException => $"it did not answer within {_settings.HandshakeTimeout.TotalSeconds:0.#} s.",
+            _ when IsTlsFailure(failure) && !cause.Contains("certificate", StringComparison.Ordinal) => $"TLS has failed: {cause} If it has no certificate, write ws:// instead.",
+            { InnerException: HttpRequestException { InnerException: IOException } or HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse } }
+                when uri.Scheme == Uri.UriSchemeWs => $"it has closed the connection without an answer. {TlsAdvice(uri)}",
+            _ => cause,
+        };
+    }
+
+    private static bool IsTlsFailure(Exception failure) => failure.InnerException is HttpRequestException { InnerException: AuthenticationException };
+
+    private static string TlsAdvice(Uri uri) =>
+        $"If it uses TLS, write wss://NAME:{uri.Port} with the name in its certificate: ws://, dns:// and host:port connect without TLS.";
 }
