@@ -12,10 +12,13 @@ namespace HyperToken.Relay;
 internal sealed class CertificateFiles
 {
     private const long LookEvery = 1000;
+    private static readonly TimeSpan RemindEvery = TimeSpan.FromHours(1);
     private readonly ServerCertificate _files;
     private readonly Lock _lock = new();
     private byte[] _read;
     private string? _warned;
+    private Action<string>? _warn;
+    private DateTimeOffset _remindAt;
     private long _lookAt;
     private volatile SslServerAuthenticationOptions _options;
 
@@ -29,8 +32,8 @@ internal sealed class CertificateFiles
         _lookAt = Environment.TickCount64 + LookEvery;
     }
 
-    /// <summary>Is told why renewed files cannot be used.</summary>
-    public Action<string>? Warn { get; set; }
+    /// <summary>The certificate that is served.</summary>
+    public X509Certificate2 Certificate => _options.ServerCertificateContext!.TargetCertificate;
 
     /// <summary>What the next connection is encrypted with.</summary>
     public SslServerAuthenticationOptions Current
@@ -42,6 +45,7 @@ internal sealed class CertificateFiles
                 try
                 {
                     Look();
+                    WarnOfDates();
                 }
                 finally
                 {
@@ -51,6 +55,34 @@ internal sealed class CertificateFiles
 
             return _options;
         }
+    }
+
+    /// <summary>Warns, now and later, of whatever makes others refuse the certificate, and of renewed files that cannot be used.</summary>
+    /// <param name="address">The address that others are told.</param>
+    /// <param name="warn">Gets the warnings.</param>
+    public void Watch(string address, Action<string> warn)
+    {
+        if (Uri.TryCreate(address, UriKind.Absolute, out var told) && told.Scheme == Uri.UriSchemeWss && !CertificateCheck.Holds(Certificate, told))
+        {
+            warn($"The certificate {_files.Path} is for {string.Join(", ", CertificateCheck.Hosts(Certificate))}, but others are told {address}. "
+                + "They will refuse it, unless a proxy with its own certificate answers there. Tell them a name of the certificate (--advertise, PeerOptions.Address).");
+        }
+
+        lock (_lock)
+        {
+            _warn = warn;
+            WarnOfDates();
+        }
+    }
+
+    private void WarnOfDates()
+    {
+        var now = DateTimeOffset.UtcNow;
+        if (_warn is null || now < _remindAt || CertificateCheck.WrongDates(Certificate, now) is not { } wrong)
+            return;
+
+        _remindAt = now + RemindEvery;
+        _warn($"The certificate {_files.Path} {wrong}, so clients and peers refuse it. Replace the file; no restart is needed.");
     }
 
     private void Look()
@@ -64,11 +96,12 @@ internal sealed class CertificateFiles
 
             _read = now;
             _options = Load();
+            _remindAt = default;
         }
         catch (Exception unusable) when (unusable is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
         {
             if (_warned != unusable.Message)
-                Warn?.Invoke($"The renewed certificate {_files.Path} cannot be used, so the last one is still served: {unusable.Message}");
+                _warn?.Invoke($"The renewed certificate {_files.Path} cannot be used, so the last one is still served: {unusable.Message}");
 
             _warned = unusable.Message;
         }

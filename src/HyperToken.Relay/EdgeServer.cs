@@ -1,10 +1,13 @@
 using System.Net;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 
 namespace HyperToken.Relay;
@@ -24,14 +27,17 @@ internal sealed class EdgeServer : IAsyncDisposable
     /// <summary>Opens the port.</summary>
     /// <param name="endpoint">Where to listen. With port 0 the system chooses a free port.</param>
     /// <param name="answer">Answers every request.</param>
+    /// <param name="turnedAway">Called for every connection that is closed because of the <see cref="FileLimit"/>.</param>
     /// <param name="certificate">The certificate for TLS; null if connections are not encrypted.</param>
     /// <exception cref="IOException">The port is in use, or the address does not belong to this machine.</exception>
-    public static async Task<EdgeServer> StartAsync(IPEndPoint endpoint, RequestDelegate answer, CertificateFiles? certificate = null)
+    public static async Task<EdgeServer> StartAsync(IPEndPoint endpoint, RequestDelegate answer, Action turnedAway, CertificateFiles? certificate = null)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = StopTimeout);
         builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
         builder.WebHost.UseKestrelCore().UseSockets(sockets => sockets.UnsafePreferInlineScheduling = true);
+        builder.Services.RemoveAll<IConnectionListenerFactory>().AddSingleton<IConnectionListenerFactory>(
+            services => new FileLimitTransport(ActivatorUtilities.CreateInstance<SocketTransportFactory>(services), turnedAway));
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;

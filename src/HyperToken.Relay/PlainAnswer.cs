@@ -1,3 +1,4 @@
+using System.Text;
 using Microsoft.AspNetCore.Http;
 
 namespace HyperToken.Relay;
@@ -9,7 +10,7 @@ internal static class PlainAnswer
     {
         context.Response.StatusCode = status;
         context.Response.ContentType = "text/plain";
-        context.Response.ContentLength = text.Length;
+        context.Response.ContentLength = Encoding.UTF8.GetByteCount(text);
         return context.Response.WriteAsync(text);
     }
 

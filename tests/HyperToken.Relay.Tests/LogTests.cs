@@ -67,6 +67,34 @@ public sealed class LogTests : TestKit
         await Assert.ThrowsAsync<PeerUnavailableException>(() => joining);
     }
 
+    [Theory]
+    [InlineData("localhost", -1, "has expired")]
+    [InlineData("localhost", 40, "is not valid before")]
+    [InlineData("a.test b.test", 10, "is for a.test, b.test, but others are told wss://localhost:")]
+    public async Task A_certificate_that_others_will_refuse_should_be_warned_of(string names, int daysLeft, string warning)
+    {
+        using var certificate = new TestCertificate(names, daysLeft);
+        await using var server = await RelayServer.StartAsync(new IPEndPoint(IPAddress.Loopback, 0), certificate.Files);
+        await using var peer = await Sys.HyperToken().StartPeerAsync(new PeerOptions { Address = $"wss://localhost:{server.Endpoint.Port}" });
+
+        await EventFilter.Warning(contains: warning).ExpectOneAsync(() => server.ServeAsync(peer));
+    }
+
+    [Fact]
+    public async Task A_contact_whose_certificate_is_refused_should_be_warned_of()
+    {
+        using var certificate = new TestCertificate();
+        await using var server = await RelayServer.StartAsync(new IPEndPoint(IPAddress.Loopback, 0), certificate.Files);
+        await using var peer = await StartPeerAsync();
+        Sys.EventStream.Subscribe(TestActor, typeof(Warning));
+
+        var joining = peer.JoinAsync(new Contact(PeerId.Derive(1, 1), $"wss://{server.Endpoint}/overlay"));
+
+        await FishForMessageAsync<Warning>(warning => $"{warning.Message}".Contains("certificate is invalid", StringComparison.Ordinal), Patience.Limit);
+        await peer.KillAsync();
+        await Assert.ThrowsAsync<PeerUnavailableException>(() => joining);
+    }
+
     [Fact]
     public async Task A_relay_that_is_full_should_warn_once_however_many_clients_it_refuses()
     {

@@ -32,7 +32,7 @@ internal sealed class RelayRun
         using var system = ActorSystem.Create(peerSettings.SystemName, peerSettings.Config);
         var scheme = _settings.Certificate is null ? "ws" : "wss";
         var own = $"{scheme}://{server.Endpoint}";
-        var address = PeerSetup.AdvertisedAddress(peerSettings, server.Endpoint, scheme);
+        var address = peerSettings.Advertise ?? server.CertifiedAddress(PeerSetup.AdvertisedAddress(peerSettings, server.Endpoint, scheme));
         var peer = await PeerSetup.StartAsync(peerSettings, system, new PeerOptions { Keys = keys, Address = address });
         bool hasCrashed;
         using (await Telemetry.StartAsync(peer, peerSettings.Name))

@@ -59,6 +59,14 @@ internal sealed class ClientEndpoint
     /// </param>
     public async Task AnswerAsync(HttpContext context, bool isInline)
     {
+        if (FileLimit.IsNear(context.Features))
+        {
+            FileLimit.Warn(_memory.Peer);
+            context.Response.Headers.Connection = "close";
+            await RefuseAsync(context, RefusalReason.Files, StatusCodes.Status503ServiceUnavailable, "Too many connections.").ConfigureAwait(false);
+            return;
+        }
+
         if (MemoryGuard.IsNearLimit())
         {
             _memory.Peer.Extension.Limits.Warn("the memory of this process", "further clients are refused with 503");

@@ -17,4 +17,7 @@ internal enum RefusalReason
 
     /// <summary>The client has not brought the relay's token.</summary>
     Token,
+
+    /// <summary>The process has few file descriptors left.</summary>
+    Files,
 }

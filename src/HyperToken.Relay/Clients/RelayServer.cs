@@ -37,9 +37,21 @@ public sealed class RelayServer : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(endpoint);
         var server = new RelayServer(certificate is null ? null : new CertificateFiles(certificate));
-        server._server = await EdgeServer.StartAsync(endpoint, server.AnswerAsync, server._certificate).ConfigureAwait(false);
+        server._server = await EdgeServer.StartAsync(endpoint, server.AnswerAsync, server.CountTurnedAway, server._certificate).ConfigureAwait(false);
         return server;
     }
+
+    /// <summary>
+    /// Returns an address at which others accept this server's certificate. If the certificate is not for the given host, the host is replaced by the
+    /// certificate's only name, or by the one that begins with this machine's name. Without such a name, or without TLS, the address stays as it is.
+    /// </summary>
+    /// <param name="address">An address of this server, such as <c>wss://10.0.0.5:3000/overlay</c>.</param>
+    /// <exception cref="UriFormatException">The text is no address.</exception>
+    public string CertifiedAddress(string address) =>
+        _certificate?.Certificate is { } certificate && !CertificateCheck.Holds(certificate, new Uri(address))
+        && CertificateCheck.OwnHost(certificate, Environment.MachineName) is { } host
+            ? new UriBuilder(address) { Host = host }.Uri.AbsoluteUri
+            : address;
 
     /// <summary>Starts a relay for a peer, and accepts connections for both from now on.</summary>
     /// <returns>The relay. It stops when the server is disposed.</returns>
@@ -47,9 +59,8 @@ public sealed class RelayServer : IAsyncDisposable
     public async Task<ClientRelay> ServeAsync(HyperTokenPeer peer, ClientSettings? settings = null)
     {
         ArgumentNullException.ThrowIfNull(peer);
-        if (_certificate is not null)
-            _certificate.Warn = message => Logging.GetLogger(peer.Extension.System, typeof(RelayServer)).Warning(message);
-
+        var log = Logging.GetLogger(peer.Extension.System, typeof(RelayServer));
+        _certificate?.Watch(peer.Contact.Address, message => log.Warning("{Message}", message));
         _overlay.Begin(peer);
         settings ??= new ClientSettings();
         var told = settings.Relay with { Address = RelayAddress.Of(settings.Relay, peer.Contact) };
@@ -65,6 +76,12 @@ public sealed class RelayServer : IAsyncDisposable
             await relay.DisposeAsync().ConfigureAwait(false);
 
         await _server.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private void CountTurnedAway()
+    {
+        Relay?.Memory.Counters.Count(RefusalReason.Files);
+        FileLimit.Warn(_overlay.Peer);
     }
 
     private Task AnswerAsync(HttpContext context)

@@ -30,7 +30,7 @@ public sealed class OverlayListener : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(endpoint);
         var served = new OverlayServed(settings);
         var status = new StatusPages("peer");
-        return new OverlayListener(await EdgeServer.StartAsync(endpoint, AnswerAsync).ConfigureAwait(false), served);
+        return new OverlayListener(await EdgeServer.StartAsync(endpoint, AnswerAsync, () => FileLimit.Warn(served.Peer)).ConfigureAwait(false), served);
 
         Task AnswerAsync(HttpContext context)
         {
