@@ -72,6 +72,9 @@ public sealed class HyperTokenPeer : IAsyncDisposable
     /// <summary>Why the peer has not reached the network it was told to join; null if it has, or was told of none.</summary>
     internal string? Obstacle { get; set; }
 
+    /// <summary>Why the peer is without its network now. Unlike <see cref="Obstacle"/>, it is set again when the peer loses everybody.</summary>
+    internal string? WhyAlone { get; set; }
+
     /// <summary>Whether a part of the application has started the peer for itself, so that <see cref="HyperTokenExtension.FindPeer"/> skips it.</summary>
     internal bool IsPrivate { get; set; }
 

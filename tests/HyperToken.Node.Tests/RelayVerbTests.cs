@@ -1,5 +1,9 @@
 using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
 using System.Net.WebSockets;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 
 namespace HyperToken.Node.Tests;
@@ -64,6 +68,90 @@ public sealed class RelayVerbTests
         await clients[0].SendAsync("{\"type\":\"hello\"}"u8.ToArray(), WebSocketMessageType.Text, endOfMessage: true, default);
         await ReadUntilAsync(clients[1], "hello");
         clients.ForEach(client => client.Dispose());
+    }
+
+    [Fact]
+    public async Task A_relay_at_its_file_limit_should_refuse_newcomers_and_serve_those_it_has()
+    {
+        if (!OperatingSystem.IsLinux())
+            return;
+
+        using var relay = NodeProcess.Start("relay", "--listen", "127.0.0.1:0", "--json");
+        await relay.ShowsAsync("\"event\":\"ready\"");
+        var address = relay.Events[0].GetProperty("clients").GetString()!;
+        using (var limit = Process.Start("prlimit", ["--nofile=512", $"--pid={relay.Id}"]))
+            await limit.WaitForExitAsync();
+
+        var clients = new List<ClientWebSocket>();
+        var refused = await Assert.ThrowsAsync<WebSocketException>(async () =>
+        {
+            while (clients.Count < 512)
+                clients.Add(await ConnectAsync(address));
+        });
+        Assert.Contains("'503'", refused.Message, StringComparison.Ordinal);
+
+        // Connections that send no request cannot be refused with a status.
+        var silent = Enumerable.Range(0, 150).Select(_ => new TcpClient("127.0.0.1", new Uri(address).Port)).ToList();
+        Assert.True(silent[^1].Client.Poll(Patience, SelectMode.SelectRead));
+
+        await clients[0].SendAsync("{\"type\":\"hello\"}"u8.ToArray(), WebSocketMessageType.Text, endOfMessage: true, default);
+        await ReadUntilAsync(clients[^1], "hello");
+        Assert.Equal(WebSocketState.Open, clients[^1].State);
+        silent.ForEach(connection => connection.Dispose());
+        clients.ForEach(client => client.Dispose());
+        Signal(relay, "TERM");
+        Assert.Equal(0, await relay.ExitAsync());
+        Assert.Contains("ulimit -n", relay.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_relay_that_reaches_nobody_should_never_be_ready_nor_in_one_piece()
+    {
+        var (listen, admin) = ($"127.0.0.1:{Ports.Free()}", $"127.0.0.1:{Ports.Free()}");
+        using var relay = NodeProcess.Start("relay", "--listen", listen, "--admin", admin, "--join", $"127.0.0.1:{Ports.Free()}");
+        using var http = new HttpClient();
+        var tried = relay.ShowsAsync("not joined yet: ");
+        while (await Task.WhenAny(tried, Task.Delay(10)) != tried)
+        {
+            try
+            {
+                Assert.Equal(HttpStatusCode.ServiceUnavailable, (await http.GetAsync($"http://{listen}/ready")).StatusCode);
+            }
+            catch (HttpRequestException)
+            {
+                // The port is not open yet.
+            }
+        }
+
+        await tried;
+        var status = new StringWriter();
+        await HyperTokenCommandLine.RunAsync(["status", admin], status, status);
+        Assert.StartsWith("1 peer, alone. It has ", status.ToString());
+    }
+
+    [Fact]
+    public async Task A_relay_that_has_joined_should_not_say_otherwise_because_another_address_fails()
+    {
+        using var first = NodeProcess.Start("relay", "--listen", "127.0.0.1:0", "--json");
+        await first.ShowsAsync("\"event\":\"ready\"");
+        var gone = $"ws://127.0.0.1:{Ports.Free()}";
+        using var second = NodeProcess.Start("relay", "--listen", "127.0.0.1:0", "--join", first.Events[0].GetProperty("address").GetString()!, "--join", gone);
+
+        await second.ShowsAsync($"joined, but: {gone}");
+        Assert.DoesNotContain("not joined yet", second.Output.Split("joined through")[1]);
+    }
+
+    [Fact]
+    public async Task A_relay_with_TLS_should_tell_others_the_name_of_its_certificate()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using var certificate = new CertificateRequest("CN=localhost", key, HashAlgorithmName.SHA256)
+            .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        using var file = new TemporaryFile($"{certificate.ExportCertificatePem()}\n{key.ExportPkcs8PrivateKeyPem()}");
+        using var relay = NodeProcess.Start("relay", "--listen", "127.0.0.1:0", "--certificate", file.Path, "--json");
+        await relay.ShowsAsync("\"event\":\"ready\"");
+
+        Assert.StartsWith("wss://localhost:", relay.Events[0].GetProperty("address").GetString());
     }
 
     [Fact]

@@ -32,6 +32,7 @@ public sealed class NetworkStatus
     private readonly string _name;
     private readonly SemaphoreSlim _turn = new(1);
     private readonly MissingPeers _missing = new();
+    private readonly Lock _missingLock = new();
     private readonly PeerClock _clock = new();
     private IActorRef _actor = ActorRefs.Nobody;
     private (NetworkView View, long At)? _latest;
@@ -48,7 +49,7 @@ public sealed class NetworkStatus
             return running;
 
         var status = new NetworkStatus(peer, name ?? Environment.MachineName);
-        var props = Props.Create<StatusActor>(peer, (Func<PeerReport, NodeStatus>)status.Describe).WithDeploy(Deploy.Local);
+        var props = Props.Create<StatusActor>(peer, (Func<PeerReport, NodeStatus>)status.Describe, (Action<IPeerEvent>)status.Note).WithDeploy(Deploy.Local);
         status._actor = await peer.StartCompanionAsync(props, "status", new Interest(OnlyType: StatusQuestion.MessageType)).ConfigureAwait(false);
         return peer.Status = status;
     }
@@ -89,14 +90,16 @@ public sealed class NetworkStatus
             while (nodes.Count < reach.Reached && Stopwatch.GetElapsedTime(counted) < AnswerLimit)
                 await arrived.WaitAsync(AnswerLimit - Stopwatch.GetElapsedTime(counted) is { Ticks: > 0 } rest ? rest : TimeSpan.Zero).ConfigureAwait(false);
 
-            var isWhole = question.Share >= 1;
-            MissingNode[] missing = isWhole
-                ? [.. _missing.Find(answers, _clock.Now).Select(gone => new MissingNode(gone.Id.ToString(), gone.Name, Math.Round(gone.Silence.TotalSeconds, 1)))]
-                : [];
+            var isSample = question.Share < 1;
+            var missing = isSample ? [] : FindMissing(answers, report);
+            var whyAlone = reach.Reached == 0 ? _peer.WhyAlone ?? _peer.Obstacle : null;
             var self = NodeView.Of(_peer.Id, Describe(report), answerMs: 0);
             return new NetworkView(
-                _peer.Id.ToString(), reach.Reached + 1, reach.IsComplete && missing.Length == 0, !isWhole,
-                [self, .. nodes.OrderBy(node => node.Name, StringComparer.Ordinal).ThenBy(node => node.Id, StringComparer.Ordinal)], missing);
+                _peer.Id.ToString(), reach.Reached + 1, reach.IsComplete && missing.Length == 0 && whyAlone is null, isSample,
+                [self, .. nodes.OrderBy(node => node.Name, StringComparer.Ordinal).ThenBy(node => node.Id, StringComparer.Ordinal)], missing)
+            {
+                WhyAlone = whyAlone,
+            };
         }
         finally
         {
@@ -111,6 +114,37 @@ public sealed class NetworkStatus
 
             nodes.Enqueue(NodeView.Of(answer.From, answer.Status, Stopwatch.GetElapsedTime(began).TotalMilliseconds));
             arrived.Release();
+        }
+    }
+
+    private MissingNode[] FindMissing(IReadOnlyDictionary<PeerId, NodeStatus> answers, PeerReport report)
+    {
+        lock (_missingLock)
+        {
+            var missing = _missing.Find(answers, report.Links, _clock.Now);
+            return [.. missing.Select(gone => new MissingNode(gone.Id.ToString(), gone.Name, Math.Round(gone.Silence.TotalSeconds, 1)))];
+        }
+    }
+
+    private void Note(IPeerEvent happened)
+    {
+        lock (_missingLock)
+        {
+            switch (happened)
+            {
+                case MembershipChanged { Change: MembershipChange.ContactAdded or MembershipChange.LinkOpened } met:
+                    _missing.Met(met.Contact);
+                    break;
+                case MembershipChanged { Change: MembershipChange.ContactEvicted } evicted:
+                    _missing.Lost(evicted.Contact, _clock.Now);
+                    break;
+                case LinkBroken broken:
+                    _missing.Lost(broken.Contact, _clock.Now);
+                    break;
+                case NeighbourLeft left:
+                    _missing.Left(left.Contact, _clock.Now);
+                    break;
+            }
         }
     }
 

@@ -6,16 +6,20 @@ namespace HyperToken.Inspection;
 /// <summary>Shows a network as one peer sees it. This is the answer to <c>network</c>.</summary>
 /// <param name="Id">The id of the peer that has asked the others.</param>
 /// <param name="Peers">The number of peers that the question reached, this one included.</param>
-/// <param name="IsWhole">Whether the question was passed on everywhere, and nobody is missing.</param>
+/// <param name="IsWhole">Whether the question was passed on everywhere, nobody is missing, and this peer is not looking for its network.</param>
 /// <param name="IsSample">Whether only some peers were asked to answer, because the network is large.</param>
 /// <param name="Nodes">The answers, this peer's own first. Peers without a <see cref="NetworkStatus"/> do not answer.</param>
-/// <param name="Missing">Peers that answered within the last ten minutes and do not now: they were stopped, have crashed or are cut off. Without those that another of the same name has replaced. Empty in a sample.</param>
-public sealed record NetworkView(string Id, long Peers, bool IsWhole, bool IsSample, IReadOnlyList<NodeView> Nodes, IReadOnlyList<MissingNode> Missing);
+/// <param name="Missing">Peers that answered or were lost as neighbours within the last ten minutes, and do not answer now: they were stopped, have crashed or are cut off. Without those that another has replaced. Empty in a sample.</param>
+public sealed record NetworkView(string Id, long Peers, bool IsWhole, bool IsSample, IReadOnlyList<NodeView> Nodes, IReadOnlyList<MissingNode> Missing)
+{
+    /// <summary>Why this peer is not in the network that it was told to join; null if it is, or was told of none.</summary>
+    public string? WhyAlone { get; init; }
+}
 
 /// <summary>A peer that does not answer any more.</summary>
 /// <param name="Id">Its id.</param>
-/// <param name="Name">The name of its process.</param>
-/// <param name="Seconds">How long ago it answered last.</param>
+/// <param name="Name">The name of its process, or its address if it has not told its name lately.</param>
+/// <param name="Seconds">How long ago it answered last, or was lost as a neighbour.</param>
 public sealed record MissingNode(string Id, string Name, double Seconds);
 
 /// <summary>Shows one peer of a network.</summary>

@@ -12,12 +12,14 @@ internal sealed class StatusActor : UntypedActor
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly HyperTokenPeer _peer;
     private readonly Func<PeerReport, NodeStatus> _describe;
+    private readonly Action<IPeerEvent> _note;
     private readonly Dictionary<ulong, Action<Answer>> _asked = [];
     private int _answering;
 
     /// <param name="peer">The peer.</param>
     /// <param name="describe">Sums up the peer's report.</param>
-    public StatusActor(HyperTokenPeer peer, Func<PeerReport, NodeStatus> describe) => (_peer, _describe) = (peer, describe);
+    /// <param name="note">Is told when neighbours come and go.</param>
+    public StatusActor(HyperTokenPeer peer, Func<PeerReport, NodeStatus> describe, Action<IPeerEvent> note) => (_peer, _describe, _note) = (peer, describe, note);
 
     protected override void PreStart() => Context.Watch(_peer.Actor);
 
@@ -38,6 +40,9 @@ internal sealed class StatusActor : UntypedActor
                 if (_asked.TryGetValue(number, out var tell))
                     tell(new Answer(body.Origin, status));
 
+                break;
+            case MembershipChanged or LinkBroken or NeighbourLeft:
+                _note((IPeerEvent)message);
                 break;
             case Answered:
                 _answering--;

@@ -350,7 +350,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
                 _links.Handle(signal, _now);
             if (to.HasFlag(PeerPart.Storage) && signal is KeptClaimsChanged kept)
                 _blueprint.ClaimFile?.Tell(new StoredKey(_peer.Self.Id, kept.Key, kept.Claims));
-            if (to.HasFlag(PeerPart.Application))
+            if (to.HasFlag(PeerPart.Application) || signal is ContactFailed { Refused: true })
                 Tell(signal);
         }
     }

@@ -126,6 +126,12 @@ internal sealed class PeerApplication
                 break;
             case LinkClosed closed:
                 Publish(new MembershipChanged(closed.Contact, MembershipChange.LinkClosed));
+                if (closed.Lost)
+                    _memory.Subscribers.TellCompanions(new LinkBroken(closed.Contact));
+
+                break;
+            case ContactFailed { Refused: true } left:
+                _memory.Subscribers.TellCompanions(new NeighbourLeft(left.Contact));
                 break;
         }
     }

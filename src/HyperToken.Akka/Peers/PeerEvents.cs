@@ -70,3 +70,9 @@ public enum MembershipChange
 /// <param name="Type">The kind of message.</param>
 /// <param name="Payload">The content.</param>
 internal sealed record OwnBroadcast(string Type, ReadOnlyMemory<byte> Payload) : IPeerEvent;
+
+/// <summary>The link to a neighbour broke without a last word. Only the peer's companions hear of it.</summary>
+internal sealed record LinkBroken(Contact Contact) : IPeerEvent;
+
+/// <summary>A neighbour has said goodbye, or that it is no supernode any more. Only the peer's companions hear of it.</summary>
+internal sealed record NeighbourLeft(Contact Contact) : IPeerEvent;

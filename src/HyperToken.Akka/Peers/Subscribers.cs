@@ -63,6 +63,16 @@ internal sealed class Subscribers
             actor.Tell(happened);
     }
 
+    /// <summary>Tells the peer's companions of an event that the application does not know.</summary>
+    public void TellCompanions(IPeerEvent happened)
+    {
+        foreach (var (actor, subscriber) in _all)
+        {
+            if (subscriber.Interest.IsCompanion)
+                actor.Tell(happened);
+        }
+    }
+
     /// <summary>Tells the peer's companions what the application has broadcast.</summary>
     public void TellOwn(string type, ReadOnlyMemory<byte> payload)
     {

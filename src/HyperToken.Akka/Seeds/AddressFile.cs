@@ -1,3 +1,4 @@
+using System.Text;
 using HyperToken.UserInput;
 
 namespace HyperToken.Seeds;
@@ -17,20 +18,26 @@ internal static class AddressFile
     /// <exception cref="IOException">The file does not exist or cannot be read.</exception>
     public static Task<AddressList> ReadAsync(string path, CancellationToken stop) => Task.Run(() => Read(path), stop);
 
-    /// <summary>Replaces the file in one step, so that neither a reader nor a crash ever finds half of it.</summary>
+    /// <summary>Replaces the file in one step where that is possible, so that neither a reader nor a crash finds half of it.</summary>
     /// <exception cref="IOException">The file cannot be written.</exception>
     public static async Task WriteAsync(string path, string heading, IEnumerable<string> addresses)
     {
+        var content = Encoding.UTF8.GetBytes(string.Concat(addresses.Prepend($"# {heading}").Select(line => line + Environment.NewLine)));
         var draft = $"{path}.{Guid.NewGuid():N}";
         try
         {
-            await File.WriteAllLinesAsync(draft, addresses.Prepend($"# {heading}")).ConfigureAwait(false);
+            await File.WriteAllBytesAsync(draft, content).ConfigureAwait(false);
             File.Move(draft, path, overwrite: true);
         }
-        catch
+        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
         {
-            File.Delete(draft);
-            throw;
+            if (File.Exists(draft))
+                File.Delete(draft);
+
+            // A file that is mounted by itself, or lies in a read-only folder, can only be overwritten. Cut it last, or a full disk would leave it empty.
+            using var file = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write);
+            await RandomAccess.WriteAsync(file, content, fileOffset: 0).ConfigureAwait(false);
+            RandomAccess.SetLength(file, content.Length);
         }
     }
 

@@ -58,25 +58,26 @@ internal sealed class SavedContacts
         }
     }
 
-    /// <summary>Saves the peers that a peer knows now if they have changed. Once there are several, this happens at most every half minute.</summary>
+    /// <summary>Saves the peers that a peer knows now if they have changed. Once there are several, or after a failure, this happens at most every half minute.</summary>
     /// <exception cref="SeedException">The file cannot be written.</exception>
     public async Task SaveAsync(PeerReport known, Instant now)
     {
-        if (now < _due && Addresses.Count >= Few)
+        if (now < _due)
             return;
 
         var addresses = AddressesIn(known).Concat(Addresses).Distinct().Take(MaxContacts).ToArray();
         if (addresses.Order().SequenceEqual(Addresses.Order()))
             return;
 
-        _due = now + SaveEvery;
         try
         {
             await AddressFile.WriteAsync(_path, Heading, addresses).ConfigureAwait(false);
             Addresses = addresses;
+            _due = addresses.Length < Few ? now : now + SaveEvery;
         }
         catch (Exception unusable) when (unusable is IOException or UnauthorizedAccessException)
         {
+            _due = now + SaveEvery;
             throw new SeedException($"The contacts cannot be saved in {_path}: {unusable.Message}", unusable);
         }
     }

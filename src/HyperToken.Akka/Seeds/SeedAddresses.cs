@@ -50,10 +50,13 @@ internal sealed class SeedAddresses(IReadOnlyList<ISeedSource> sources)
     {
         try
         {
-            return await source.FindAsync(stop).ConfigureAwait(false);
+            // The system cannot cancel the lookup of a name, and a peer that stops must not wait for it.
+            return await source.FindAsync(stop).WaitAsync(stop).ConfigureAwait(false);
         }
-        catch (Exception noAnswer) when (!stop.IsCancellationRequested)
+        catch (Exception noAnswer)
         {
+            stop.ThrowIfCancellationRequested();
+
             // Applications bring their own sources, which may throw anything. The search goes on with the others.
             failed(noAnswer.Message);
             return null;

@@ -11,4 +11,8 @@ public sealed record SeedJoined(string Address, int Contacts) : ISeedEvent;
 /// <summary>A bootstrap peer, a source of bootstrap peers or the file of saved contacts could not be used. The peer will try it again.</summary>
 /// <param name="Message">What failed, and why.</param>
 /// <param name="RetryAfter">How long the peer waits before it tries again.</param>
-public sealed record SeedFailed(string Message, TimeSpan RetryAfter) : ISeedEvent;
+public sealed record SeedFailed(string Message, TimeSpan RetryAfter) : ISeedEvent
+{
+    /// <summary>Whether the peer is in its network in spite of this failure.</summary>
+    public bool HasJoined { get; init; }
+}

@@ -19,6 +19,9 @@ namespace HyperToken.Seeds;
 /// </remarks>
 public sealed class SeedKeeper : IAsyncDisposable
 {
+    /// <summary>Why a peer is not ready before its first attempt to join.</summary>
+    internal const string NotTriedYet = "It has not joined its network yet.";
+
     /// <summary>How many bootstrap peers to join through. A DNS name may stand for a thousand.</summary>
     private const int MaxSeeds = 8;
 
@@ -50,7 +53,7 @@ public sealed class SeedKeeper : IAsyncDisposable
     private readonly FailedMembers _failedMembers = new();
     private readonly HashSet<string> _own = [];
     private readonly HashSet<string> _warned = [];
-    private readonly HashSet<string> _notUsed = [];
+    private readonly HashSet<string> _fileWarnings = [];
     private readonly CancellationTokenSource _stop;
     private readonly CancellationToken _stopping;
     private readonly TaskCompletionSource<JoinCompleted> _tried = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -58,6 +61,8 @@ public sealed class SeedKeeper : IAsyncDisposable
     private Task? _beginning;
     private Instant _lookAt;
     private bool _hasJoined;
+    private bool _isInNetwork;
+    private bool _wasInNetwork;
     private string? _lastFailure;
     private volatile bool _isDisposed;
 
@@ -69,7 +74,7 @@ public sealed class SeedKeeper : IAsyncDisposable
         _saved = saved;
         _report = options.Report;
         _own.Add(peer.Contact.Address);
-        _peer.Obstacle = options.Sources.Count > 0 ? "It has not joined its network yet." : null;
+        _peer.Obstacle = options.Sources.Count > 0 || saved?.Addresses.Count > 0 ? NotTriedYet : null;
         _stop = CancellationTokenSource.CreateLinkedTokenSource(peer.Stopped);
         _stopping = _stop.Token;
         if (saved?.Warning is { } warning)
@@ -143,11 +148,12 @@ public sealed class SeedKeeper : IAsyncDisposable
             if (_hasJoined)
                 _log.Log(_addresses.AreMembers ? LogLevel.InfoLevel : LogLevel.WarningLevel, cause: null, "Peer {Peer} has lost every other peer and looks for its network again", _peer.Id.ShortId);
 
-            _hasJoined = false;
+            _hasJoined = _isInNetwork = false;
             _seeds.Clear();
         }
         else
         {
+            NoteInNetwork();
             ForgetLostSeeds(known);
         }
 
@@ -160,15 +166,29 @@ public sealed class SeedKeeper : IAsyncDisposable
             BeginAlone();
         if (!isAlone && _saved is not null)
             await SaveAsync(_saved, known).ConfigureAwait(false);
+        if (!_isInNetwork)
+            NoteAlone(isFirst: _addresses.HaveAnswered && named.All(HasNoOtherPeer));
+
+        _tried.TrySetResult(new JoinCompleted(0, 0, 0));
+    }
+
+    /// <summary>The peer has joined others, or others have joined it.</summary>
+    private void NoteInNetwork()
+    {
+        _isInNetwork = _wasInNetwork = true;
+        _peer.Obstacle = _peer.WhyAlone = null;
+    }
+
+    /// <param name="isFirst">Whether the sources name no other peer.</param>
+    private void NoteAlone(bool isFirst)
+    {
+        var what = _wasInNetwork ? "It has lost every other peer." : "It has reached none of the peers through which it should join.";
+        var why = $"{what} {_lastFailure}".TrimEnd();
+        _peer.WhyAlone = isFirst && _saved is not { Addresses.Count: > 0 } ? null : why;
 
         // Once ready, it stays so: if all others are gone, load balancers must not give up the last relay that runs.
         if (_peer.Obstacle is not null)
-        {
-            var isFirst = _addresses.HaveAnswered && named.All(HasNoOtherPeer);
-            _peer.Obstacle = _hasJoined || !isAlone || isFirst ? null : $"It has reached none of the peers through which it should join. {_lastFailure}".TrimEnd();
-        }
-
-        _tried.TrySetResult(new JoinCompleted(0, 0, 0));
+            _peer.Obstacle = isFirst ? null : why;
     }
 
     /// <summary>
@@ -257,7 +277,7 @@ public sealed class SeedKeeper : IAsyncDisposable
         }
 
         _hasJoined = true;
-        _peer.Obstacle = null;
+        NoteInNetwork();
         _warned.Clear();
         _log.Info("Peer {Peer} has joined its network through {Address}; peers found: {Contacts}", _peer.Id.ShortId, address, joined.Contacts);
         _report?.Invoke(new SeedJoined(address, joined.Contacts));
@@ -336,7 +356,8 @@ public sealed class SeedKeeper : IAsyncDisposable
         }
         catch (SeedException failure)
         {
-            Report(failure.Message, SavedContacts.SaveEvery);
+            WarnOnce(failure.Message);
+            Tell(failure.Message, SavedContacts.SaveEvery);
         }
     }
 
@@ -349,13 +370,15 @@ public sealed class SeedKeeper : IAsyncDisposable
         else
             _log.Debug("Peer {Peer} still cannot use a bootstrap peer: {Cause}", _peer.Id.ShortId, message);
 
-        _report?.Invoke(new SeedFailed(message, retryAfter));
+        Tell(message, retryAfter);
     }
 
-    /// <summary>Warns of something in a file that is not used. The file is read again and again.</summary>
+    private void Tell(string failure, TimeSpan retryAfter) => _report?.Invoke(new SeedFailed(failure, retryAfter) { HasJoined = _isInNetwork });
+
+    /// <summary>Warns of trouble with a file, which is read or written again and again.</summary>
     private void WarnOnce(string message)
     {
-        if (_notUsed.Count < MaxAddresses && _notUsed.Add(message))
+        if (_fileWarnings.Count < MaxAddresses && _fileWarnings.Add(message))
             _log.Warning("{Message}", message);
     }
 

@@ -31,15 +31,18 @@ internal sealed record PeerJoinedEvent(string Seed, int Contacts) : ProgramEvent
     public override IEnumerable<string> ToLines() => [$"joined through {Seed}: {Figure.Count(Contacts, "contact")}"];
 }
 
-/// <summary>A bootstrap peer could not be reached; the peer tries again.</summary>
-internal sealed record SeedFailedEvent(string Message, double RetrySeconds) : ProgramEvent("seedFailed")
+/// <summary>A bootstrap peer could not be reached, or the contacts could not be saved; the peer tries again.</summary>
+internal sealed record SeedFailedEvent(string Message, double RetrySeconds, bool HasJoined) : ProgramEvent("seedFailed")
 {
-    public override IEnumerable<string> ToLines() => [$"not joined yet: {Message} Trying again in {RetrySeconds:0.#} s."];
+    public override IEnumerable<string> ToLines() => [$"{(HasJoined ? "joined, but" : "not joined yet")}: {Message} Trying again in {RetrySeconds:0.#} s."];
 }
 
 /// <summary>The peer has received a message.</summary>
 internal sealed record PeerMessageEvent(string From, string Type, string Text, int Hops, bool IsDirect) : ProgramEvent("message")
 {
+    /// <summary>What relays take from their clients by default.</summary>
+    private const int MaxUnpackedBytes = 16 << 20;
+
     public static PeerMessageEvent Of(MessageReceived message) => new(
         message.Body.Origin.ToString(),
         message.Body.Type,
@@ -60,7 +63,8 @@ internal sealed record PeerMessageEvent(string From, string Type, string Text, i
     private static string TextOf(EnvelopeBody body)
     {
         var text = body.Payload;
-        if (body.ClientId is { } client && ClientMessage.FormatOf(text.Span) == MessageFormat.Binary && ClientMessage.TryRead(text, out var message) is null)
+        if (body.ClientId is { } client && ClientMessage.FormatOf(text.Span) == MessageFormat.Binary
+            && ClientMessage.TryRead(text, out var message, MaxUnpackedBytes) is null)
             text = message!.From(client).In(MessageFormat.Json);
 
         return Encoding.UTF8.GetString(text.Span);

@@ -21,7 +21,7 @@ internal static class PeerSetup
 
     /// <summary>Starts the peer.</summary>
     /// <exception cref="UsageException">It should keep claims in a file, but would not find them after a restart.</exception>
-    public static Task<HyperTokenPeer> StartAsync(PeerSettings settings, ActorSystem system, PeerOptions options)
+    public static async Task<HyperTokenPeer> StartAsync(PeerSettings settings, ActorSystem system, PeerOptions options)
     {
         if (settings.KeyPath is null && options.Address is not null && system.HyperToken().Settings.ClaimsFile is not null)
             throw new UsageException("--claims needs --key FILE: a peer keeps the claims that are closest to its id, so it must have the same id after a restart.");
@@ -29,7 +29,13 @@ internal static class PeerSetup
         if (settings.IsInCluster && Cluster.Get(system) is var cluster && cluster.Settings.SeedNodes.All(cluster.SelfAddress.Equals))
             system.Log.Warning("This node knows no other, so after a restart it begins a second cluster. Give every node the same --cluster-seed options: this node first, then one or two others.");
 
-        return settings.IsInCluster ? ClusterPeer.StartPeerAsync(system, options) : system.HyperToken().StartPeerAsync(options);
+        var peer = await (settings.IsInCluster ? ClusterPeer.StartPeerAsync(system, options) : system.HyperToken().StartPeerAsync(options));
+
+        // The port answers /ready before the peer begins to join.
+        if (settings.IsInCluster || settings.Seeds is { Sources.Count: > 0 } or { ContactsPath: not null })
+            peer.Obstacle = SeedKeeper.NotTriedYet;
+
+        return peer;
     }
 
     /// <summary>The address at which others connect to a peer. It leaves out the part after a #, which only members of the same cluster need.</summary>
@@ -138,7 +144,7 @@ internal static class PeerSetup
     private static ProgramEvent EventOf(ISeedEvent happened) => happened switch
     {
         SeedJoined joined => new PeerJoinedEvent(joined.Address, joined.Contacts),
-        SeedFailed failed => new SeedFailedEvent(failed.Message, Math.Round(failed.RetryAfter.TotalSeconds, 1)),
+        SeedFailed failed => new SeedFailedEvent(failed.Message, Math.Round(failed.RetryAfter.TotalSeconds, 1), failed.HasJoined),
         _ => throw new ArgumentOutOfRangeException(nameof(happened), happened, "There is no such event."),
     };
 }

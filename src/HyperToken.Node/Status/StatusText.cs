@@ -33,6 +33,8 @@ internal static class StatusText
     private static string Summary(NetworkView network)
     {
         var peers = Figure.Count((int)Math.Min(network.Peers, int.MaxValue), "peer");
+        if (network.WhyAlone is { } why)
+            return $"{peers}, alone. {Printable.Of(why)}";
         if (network.IsSample)
             return $"{peers}, of which {network.Nodes.Count} were asked and have answered";
 

@@ -2,39 +2,138 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Overlay.Status;
 
-/// <summary>Remembers the peers that answer, and finds those that do not any more. Instances are not thread-safe.</summary>
+/// <summary>
+/// Finds the peers that a network has lost: those that answered an earlier question, and neighbours that vanished while nobody asked.
+/// Instances are not thread-safe.
+/// </summary>
 public sealed class MissingPeers
 {
     private const int MaxRemembered = 1_000;
     private static readonly TimeSpan MissingFor = TimeSpan.FromMinutes(10);
-    private readonly Dictionary<PeerId, (string Name, Instant At)> _heard = [];
 
-    /// <summary>Compares the answers to a question to all peers with the earlier ones.</summary>
+    /// <summary>A neighbour's link and its place in the routing table go shortly after its goodbye. That is no loss.</summary>
+    private static readonly TimeSpan LeavingTakes = TimeSpan.FromSeconds(30);
+
+    private readonly Dictionary<PeerId, Known> _known = [];
+
+    /// <summary>Notes that the link to a neighbour broke, or that the routing table gave it up.</summary>
+    public void Lost(Contact neighbour, Instant now)
+    {
+        ArgumentNullException.ThrowIfNull(neighbour);
+
+        // A peer that cannot be dialled may have moved to other neighbours.
+        if (neighbour.IsDialable && Remember(neighbour.Id, now) is { LostAddress: null } known && now >= known.LeavingUntil)
+            (known.LostAddress, known.SeenAt) = (neighbour.Address, now);
+    }
+
+    /// <summary>Notes that a neighbour has said goodbye.</summary>
+    public void Left(Contact neighbour, Instant now)
+    {
+        ArgumentNullException.ThrowIfNull(neighbour);
+        if (neighbour.IsDialable && Remember(neighbour.Id, now) is { } known)
+            (known.LostAddress, known.LeavingUntil) = (null, now + LeavingTakes);
+    }
+
+    /// <summary>Notes that a neighbour is there, so that it is no longer lost, nor is an earlier peer at its address.</summary>
+    public void Met(Contact neighbour)
+    {
+        ArgumentNullException.ThrowIfNull(neighbour);
+        if (_known.TryGetValue(neighbour.Id, out var known))
+            known.LostAddress = null;
+
+        ReplaceByAddress(neighbour);
+    }
+
+    /// <inheritdoc cref="Find(IReadOnlyDictionary{PeerId, NodeStatus}, IEnumerable{Contact}, Instant)"/>
+    public IReadOnlyList<MissingPeer> Find(IReadOnlyDictionary<PeerId, NodeStatus> answers, Instant now) => Find(answers, [], now);
+
+    /// <summary>Compares the answers to a question to all peers with what is known from before.</summary>
     /// <param name="answers">The peers that have answered.</param>
+    /// <param name="linked">The neighbours with a link. A restarted one may have connected before its old link broke.</param>
     /// <param name="now">The current time.</param>
-    /// <returns>The peers that answered within the last ten minutes and do not now, without those that a later peer of the same name has replaced.</returns>
-    public IReadOnlyList<MissingPeer> Find(IReadOnlyDictionary<PeerId, NodeStatus> answers, Instant now)
+    /// <returns>The peers that answered or were lost within the last ten minutes, do not answer now, and were not replaced.</returns>
+    public IReadOnlyList<MissingPeer> Find(IReadOnlyDictionary<PeerId, NodeStatus> answers, IEnumerable<Contact> linked, Instant now)
     {
         ArgumentNullException.ThrowIfNull(answers);
-        foreach (var (id, node) in answers)
+        ArgumentNullException.ThrowIfNull(linked);
+        ForgetOld(now);
+        foreach (var neighbour in linked)
+            ReplaceByAddress(neighbour);
+
+        var silent = _known.Values.Where(known => !answers.ContainsKey(known.Id)).ToArray();
+        foreach (var (id, node) in answers.OrderByDescending(answer => answer.Value.Uptime))
         {
-            if (_heard.Count < MaxRemembered || _heard.ContainsKey(id))
-                _heard[id] = (node.Name, now);
+            if (Remember(id, now) is not { } known)
+                continue;
+            if (known.Name is null)
+                ReplaceByName(silent, node, now);
+
+            _known[id] = new Known(id, now) { Name = node.Name, AnsweredAt = now, LeavingUntil = known.LeavingUntil };
         }
 
-        foreach (var (id, last) in _heard)
-        {
-            var silence = now - last.At;
-            if (silence > MissingFor || answers.Values.Any(node => node.Name == last.Name && node.Uptime < silence))
-                _heard.Remove(id);
-        }
+        return [.. silent.Where(known => known.IsMissed).Select(known => new MissingPeer(known.Id, known.Name ?? known.LostAddress!, now - known.SeenAt))];
+    }
 
-        return [.. _heard.Where(one => !answers.ContainsKey(one.Key)).Select(one => new MissingPeer(one.Key, one.Value.Name, now - one.Value.At))];
+    /// <summary>A newcomer replaces one peer of its name that last answered before the newcomer started; if possible, one whose address is in use again.</summary>
+    private static void ReplaceByName(IEnumerable<Known> silent, NodeStatus newcomer, Instant now)
+    {
+        var namesakes = silent.Where(known => known.IsMissed && known.Name == newcomer.Name && newcomer.Uptime < now - known.AnsweredAt);
+        if (namesakes.MinBy(known => known.LostAddress is not null) is { } replaced)
+            replaced.IsReplaced = true;
+    }
+
+    private void ReplaceByAddress(Contact neighbour)
+    {
+        if (neighbour.Address == Contact.InProcessAddress)
+            return;
+
+        foreach (var known in _known.Values.Where(known => known.LostAddress == neighbour.Address && known.Id != neighbour.Id))
+            known.LostAddress = null;
+    }
+
+    /// <summary>Returns what is known of a peer, or null if there is no room for another one.</summary>
+    private Known? Remember(PeerId id, Instant now)
+    {
+        ForgetOld(now);
+        if (!_known.TryGetValue(id, out var known) && _known.Count < MaxRemembered)
+            _known[id] = known = new Known(id, now);
+
+        return known;
+    }
+
+    private void ForgetOld(Instant now)
+    {
+        foreach (var (id, known) in _known)
+        {
+            if (now - known.SeenAt > MissingFor)
+                _known.Remove(id);
+        }
+    }
+
+    private sealed class Known(PeerId id, Instant seenAt)
+    {
+        public PeerId Id => id;
+
+        public Instant SeenAt { get; set; } = seenAt;
+
+        /// <summary>Null unless it has answered.</summary>
+        public string? Name { get; init; }
+
+        public Instant AnsweredAt { get; init; }
+
+        /// <summary>Null unless it is a lost neighbour.</summary>
+        public string? LostAddress { get; set; }
+
+        public Instant LeavingUntil { get; set; }
+
+        public bool IsReplaced { get; set; }
+
+        public bool IsMissed => !IsReplaced && (Name ?? LostAddress) is not null;
     }
 }
 
 /// <summary>A peer that does not answer any more.</summary>
 /// <param name="Id">Its id.</param>
-/// <param name="Name">The name of its process.</param>
-/// <param name="Silence">The time since its last answer.</param>
+/// <param name="Name">The name of its process, or its address if it has not told its name lately.</param>
+/// <param name="Silence">The time since its last answer, or since it was lost as a neighbour.</param>
 public sealed record MissingPeer(PeerId Id, string Name, TimeSpan Silence);

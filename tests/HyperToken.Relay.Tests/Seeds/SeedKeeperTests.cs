@@ -49,6 +49,16 @@ public sealed class SeedKeeperTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_source_that_fails_during_the_stop_should_not_make_the_stop_fail()
+    {
+        var source = new SlowSource();
+        var keeper = await KeepAsync(await StartAsync(), new SeedOptions { Sources = [source] });
+        await source.Asked.Task.WaitAsync(Patience.Limit);
+
+        Assert.Null(await Record.ExceptionAsync(() => keeper.DisposeAsync().AsTask()));
+    }
+
+    [Fact]
     public async Task The_first_of_a_network_should_wait_for_others_and_know_itself_among_its_seeds()
     {
         var peer = await StartAsync();
@@ -130,7 +140,7 @@ public sealed class SeedKeeperTests : IAsyncLifetime
         using var http = new HttpClient { BaseAddress = new Uri($"http://{peer.Listener.Endpoint}") };
         using var ready = await http.GetAsync("/ready");
         Assert.Equal(HttpStatusCode.ServiceUnavailable, ready.StatusCode);
-        Assert.Contains("The name is unknown.", await ready.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Contains("The name büro is unknown.", await ready.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -214,6 +224,39 @@ public sealed class SeedKeeperTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Contacts_should_be_saved_in_a_file_that_cannot_be_replaced()
+    {
+        // Mounting a file needs root. A name that is too long for a draft beside it has the same effect.
+        var path = _path + new string('x', 230);
+        File.WriteAllText(path, $"# {new string('-', 500)}");
+        try
+        {
+            var (seed, peer) = (await StartAsync(), await StartAsync());
+            await using (await SeedKeeper.StartAsync(peer.Peer, new SeedOptions { Sources = [SeedSource.Parse(seed.Address)], ContactsPath = path }))
+                await Patience.UntilAsync(() => File.ReadLines(path).Last() == seed.Address, "the contacts are saved");
+        }
+        finally
+        {
+            File.Delete(path);
+        }
+    }
+
+    [Fact]
+    public async Task Contacts_that_cannot_be_saved_should_be_tried_again_only_after_the_announced_pause()
+    {
+        var (seed, peer) = (await StartAsync(), await StartAsync());
+        await peer.JoinAsync(seed);
+        var known = await peer.Peer.InspectAsync();
+        var folder = Directory.CreateTempSubdirectory("hypertoken-");
+        var saved = await SavedContacts.OpenAsync(Path.Combine(folder.FullName, "contacts"), default);
+        folder.Delete(recursive: true);
+
+        await Assert.ThrowsAsync<SeedException>(() => saved.SaveAsync(known, known.Time));
+        await saved.SaveAsync(known, known.Time + (SavedContacts.SaveEvery / 2));
+        await Assert.ThrowsAsync<SeedException>(() => saved.SaveAsync(known, known.Time + SavedContacts.SaveEvery));
+    }
+
+    [Fact]
     public async Task The_whole_list_should_be_tried_before_any_address_is_tried_again()
     {
         var (gone, last, peer) = (await StartAsync(), await StartAsync(), await StartAsync());
@@ -281,8 +324,20 @@ public sealed class SeedKeeperTests : IAsyncLifetime
         public Task<IReadOnlyList<string>> FindAsync(CancellationToken stop) => Task.FromResult<IReadOnlyList<string>>(addresses);
     }
 
+    private sealed class SlowSource : ISeedSource
+    {
+        public TaskCompletionSource Asked { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public async Task<IReadOnlyList<string>> FindAsync(CancellationToken stop)
+        {
+            Asked.SetResult();
+            await Task.Delay(Timeout.Infinite, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw new SeedException("No name server answers.");
+        }
+    }
+
     private sealed class SilentSource : ISeedSource
     {
-        public Task<IReadOnlyList<string>> FindAsync(CancellationToken stop) => throw new IOException("The name is unknown.");
+        public Task<IReadOnlyList<string>> FindAsync(CancellationToken stop) => throw new IOException("The name büro is unknown.");
     }
 }
