@@ -63,7 +63,7 @@ internal sealed class WebSocketDialler : IDialler
         catch (Exception failure) when (failure is not DialException)
         {
             channel?.Close(LinkCloseReason.Gone);
-            throw new DialException($"{address} cannot be reached: {Describe(failure, uri)}", failure) { IsTlsFailure = IsTlsFailure(failure) };
+            throw new DialException($"{address} cannot be reached: {Describe(failure, uri, limit.IsCancellationRequested)}", failure) { IsTlsFailure = IsTlsFailure(failure) };
         }
         catch
         {
@@ -156,12 +156,12 @@ internal sealed class WebSocketDialler : IDialler
         _ => null,
     };
 
-    private string Describe(Exception failure, Uri uri)
+    private string Describe(Exception failure, Uri uri, bool isLate)
     {
         var cause = $"{failure.GetBaseException().Message.TrimEnd('.')}.";
         return failure switch
         {
-            OperationCanceledException => $"it did not answer within {_settings.HandshakeTimeout.TotalSeconds:0.#} s.",
+            _ when isLate => $"it did not answer within {_settings.HandshakeTimeout.TotalSeconds:0.#} s.",
             _ when IsTlsFailure(failure) && !cause.Contains("certificate", StringComparison.Ordinal) => $"TLS has failed: {cause} If it has no certificate, write ws:// instead.",
             { InnerException: HttpRequestException { InnerException: IOException } or HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse } }
                 when uri.Scheme == Uri.UriSchemeWs => $"it has closed the connection without an answer. {TlsAdvice(uri)}",
