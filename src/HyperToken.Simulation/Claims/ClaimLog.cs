@@ -52,6 +52,9 @@ internal sealed class ClaimLog
     /// <summary>The end of the partition in which claims are made, or zero. Broadcasts have another one later.</summary>
     public Instant HealedAt { get; set; }
 
+    /// <summary>The keys of the claims that were made, and that the latest search did not find.</summary>
+    public IEnumerable<PeerId> LostKeys => _numbers.Keys.Where(key => _states[_numbers[key]] == ClaimState.Lost);
+
     public static PeerId KeyOf(SimulationOptions options, int number) => PeerId.Derive(options.Seed ^ Draw.Salt("claims"), (ulong)number);
 
     /// <summary>Returns the claim with a number, or one that contradicts it, as a peer makes it.</summary>
@@ -69,7 +72,7 @@ internal sealed class ClaimLog
     /// <summary>Returns the key of a claim as a peer looks for it.</summary>
     public PeerId Find(int number, Instant now)
     {
-        if (_states[number] == ClaimState.Made)
+        if (_states[number] is ClaimState.Made or ClaimState.Found or ClaimState.Lost)
             _states[number] = ClaimState.Finding;
 
         _askedAt[number] = now;
@@ -111,6 +114,10 @@ internal sealed class ClaimLog
 
     /// <summary>Whether every live peer was told of all contradictions.</summary>
     public bool IsEverybodyTold(SimulationWorld world) => Array.TrueForAll(_toldAt, told => world.Alive.All(peer => IsHostile(world, peer.Index) || told[peer.Index] != Instant.Never));
+
+    /// <summary>Whether a peer has yet to be told of a second claim. In a partition, there may have been nobody to make one.</summary>
+    public bool IsUntold(int peer) =>
+        Enumerable.Range(0, _toldAt.Length).Any(number => _contradictedAt[number] != Instant.Zero && _toldAt[number][peer] == Instant.Never);
 
     public ClaimFigures Figures(SimulationWorld world)
     {

@@ -51,7 +51,13 @@ internal sealed class ClaimPhase
 
         var limit = _world.Loop.Now + ToTell;
         RunUntil(() => _world.Loop.Now >= limit || _log.IsEverybodyTold(_world), limit);
-        Order(options.Claims, number => new PeerCommand.FindClaim(number));
+        Find();
+    }
+
+    /// <summary>Lets a random peer look for each claim.</summary>
+    public void Find()
+    {
+        Order(_world.Options.Claims, number => new PeerCommand.FindClaim(number));
         if (!_stop.IsCancellationRequested)
             _log.EndSearches();
     }

@@ -38,6 +38,12 @@ public sealed record SimulationOptions
     /// </summary>
     public int Broadcasts { get; init; } = 20;
 
+    /// <summary>
+    /// The number of random peers that make all broadcasts, or null if any peer may. What one peer publishes in quick succession
+    /// travels along trees in packs.
+    /// </summary>
+    public int? Publishers { get; init; }
+
     /// <summary>The number of broadcasts per second, 0.001 to 100,000.</summary>
     public double Rate { get; init; } = 10;
 

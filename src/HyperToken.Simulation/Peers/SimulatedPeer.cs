@@ -75,6 +75,9 @@ internal sealed partial class SimulatedPeer : IPeerOutput
     /// <summary>The number of lookups and other tasks from the simulation that have not ended.</summary>
     public int OpenTasks { get; private set; }
 
+    /// <summary>The number of own broadcasts that wait to be published, sent or acknowledged.</summary>
+    public int OpenBroadcasts => (_gate?.Waiting ?? 0) + (_peer?.Peer.OwnUnacknowledged ?? 0);
+
     public Instant NextDeadline => _peer?.NextDeadline ?? Instant.Never;
 
     /// <summary>Starts a peer as if it had been in the network for some time.</summary>
@@ -229,8 +232,11 @@ internal sealed partial class SimulatedPeer : IPeerOutput
 
     void IPeerOutput.Deliver(EnvelopeBody body, int hops)
     {
-        if (body.Type != ClaimConflict.MessageType)
-            _worker.Traffic.Delivered(hops, _world.Deliveries!.Delivered(Index, DeliveryLog.NumberOf(body), _worker.Now));
+        if (body.Type == ClaimConflict.MessageType)
+            return;
+
+        _world.Watch?.Delivered(body);
+        _worker.Traffic.Delivered(hops, _world.Deliveries!.Delivered(Index, DeliveryLog.NumberOf(body), _worker.Now));
     }
 
     private void Start(Instant now, NeighbourSnapshot? table = null)

@@ -77,6 +77,9 @@ internal interface IPayloadWatch
     /// <summary>A frame has arrived. If the peer was up, it has processed the frame.</summary>
     void Arrived(int receiver, BroadcastFrame frame, bool isUp, Instant now);
 
+    /// <summary>A peer has handed a broadcast to its application.</summary>
+    void Delivered(EnvelopeBody message);
+
     /// <summary>A peer has started.</summary>
     void Joins(int peer, IReadOnlyList<Contact> seeds);
 }

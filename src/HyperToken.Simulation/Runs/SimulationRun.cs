@@ -28,6 +28,7 @@ internal sealed class SimulationRun
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private readonly ChurnSchedule? _churn;
     private Instant[]? _crashes;
+    private ClaimPhase? _claims;
 
     public SimulationRun(SimulationOptions options, IProgress<SimulationProgress>? progress, CancellationToken stop)
     {
@@ -133,9 +134,15 @@ internal sealed class SimulationRun
 
     private void Claim()
     {
-        if (_options.Claims > 0 && !_stop.IsCancellationRequested)
-            new ClaimPhase(_world, _progress, _stop).Run(OrderChurn);
+        if (_options.Claims == 0 || _stop.IsCancellationRequested)
+            return;
+
+        _claims = new ClaimPhase(_world, _progress, _stop);
+        _claims.Run(OrderChurn);
     }
+
+    /// <summary>Lets random live peers look for all claims once more.</summary>
+    public void FindClaims() => _claims?.Find();
 
     /// <summary>Schedules the churn of all live peers.</summary>
     private void OrderChurn(Instant start, Instant end)
@@ -192,6 +199,12 @@ internal sealed class SimulationRun
     {
         // A peer that will crash publishes nothing, because its message could be lost with it.
         var origins = upAtStart.Where(index => WillBeUp(index) && !_world.Peers[index].IsHostile).ToArray();
+        if (_options.Publishers is { } publishers && publishers < origins.Length)
+        {
+            _random.Shuffle(origins.AsSpan());
+            origins = origins[..publishers];
+        }
+
         for (var number = 0; number < _options.Broadcasts; number++)
         {
             var at = start + TimeOf(number);

@@ -24,7 +24,10 @@ internal sealed class SimulationWorld
         Options = options;
         Settings = PeerSettingsOfRun.Of(options);
         Links = new LinkModel(options);
-        _payload = new byte[options.LongestSize];
+        _payload = new byte[options.LongestSize + options.Broadcasts];
+        for (var i = 0; i < _payload.Length; i++)
+            _payload[i] = (byte)Draw.Mix((ulong)i);
+
         Contacts = new Contact[options.Peers];
         Hostile = options.Hostile is { } hostile ? new HostilePeers(hostile, options.Seed, options.Peers) : null;
         for (var i = 0; i < Contacts.Length; i++)
@@ -109,8 +112,8 @@ internal sealed class SimulationWorld
     /// <summary>Whether the broadcast with this number is a large one among small ones.</summary>
     public bool IsLarge(int number) => Options.Large?.Includes(number) == true;
 
-    /// <summary>Returns the payload of the broadcast with this number.</summary>
-    public ReadOnlyMemory<byte> PayloadOf(int number) => _payload.AsMemory(0, IsLarge(number) ? Options.Large!.Size : Options.Size);
+    /// <summary>Returns the payload of the broadcast with this number. Payloads differ, so that the fault search notices mixed-up bytes.</summary>
+    public ReadOnlyMemory<byte> PayloadOf(int number) => _payload.AsMemory(number, IsLarge(number) ? Options.Large!.Size : Options.Size);
 
     /// <summary>Announces that a peer crashes for good. Call this ahead of time, or while the workers rest: they may ask for other workers' peers.</summary>
     public void EndsAt(int peer, Instant time) => _goneSince[peer] = time;

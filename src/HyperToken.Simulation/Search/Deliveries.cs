@@ -31,11 +31,12 @@ internal static class Deliveries
         CheckMisses(world, ledger, findings);
     }
 
-    /// <summary>Checks that no message was delivered twice, repaired ones included.</summary>
-    public static void CheckTwice(SimulationWorld world, Findings findings)
+    /// <summary>Checks that no message was delivered twice or changed, repaired ones included.</summary>
+    public static void CheckDelivered(SimulationWorld world, PayloadLedger ledger, Findings findings)
     {
         var twice = world.TotalTraffic().DeliveredTwice;
         findings.Require(twice == 0, "nothing is delivered twice", $"{twice} deliveries");
+        findings.Require(ledger.Changed == 0, "a payload is delivered as it was published", $"{ledger.Changed} deliveries were not");
     }
 
     private static void CheckMisses(SimulationWorld world, PayloadLedger ledger, Findings findings)

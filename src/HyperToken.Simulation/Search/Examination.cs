@@ -1,4 +1,5 @@
 using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast.Chunks;
 using HyperToken.Overlay.Identity;
 using HyperToken.Simulation.Measures;
 using HyperToken.Simulation.Options;
@@ -9,7 +10,7 @@ namespace HyperToken.Simulation.Search;
 
 /// <summary>
 /// Runs one scenario until the network is at rest, then checks the invariants. After the faults end, the network gets half a
-/// minute and two maintenance rounds to fetch missed messages. Random lookups follow.
+/// minute and two maintenance rounds to fetch missed messages. Random lookups and searches for the claims follow.
 /// </summary>
 internal sealed class Examination
 {
@@ -20,16 +21,18 @@ internal sealed class Examination
     private readonly SimulationOptions _scenario;
     private readonly CancellationToken _stop;
     private readonly SimulationRun _run;
-    private readonly PayloadLedger _ledger;
 
     public Examination(SimulationOptions scenario, CancellationToken stop)
     {
         _scenario = scenario;
         _stop = stop;
         _run = new SimulationRun(scenario, null, stop);
-        _ledger = new PayloadLedger(_run.World);
-        _run.World.Watch = _ledger;
+        Ledger = new PayloadLedger(_run.World);
+        _run.World.Watch = Ledger;
     }
+
+    /// <summary>The broadcast frames of the run.</summary>
+    public PayloadLedger Ledger { get; }
 
     /// <summary>A fingerprint of all events.</summary>
     public ulong Trace => ResultWriter.TraceOf(_run.World.Peers);
@@ -46,7 +49,7 @@ internal sealed class Examination
         var drained = world.Loop.Now + DrainLimit;
         Until(() => world.Loop.Now >= drained || (world.Loop.Now >= faultsEnd && UnderWay == 0));
         var findings = new Findings(_scenario);
-        Deliveries.Check(world, _ledger, findings);
+        Deliveries.Check(world, Ledger, findings);
 
         world.Links.EndFaults();
         var recovered = world.Loop.Now + RecoveryTime;
@@ -54,14 +57,16 @@ internal sealed class Examination
         _run.Maintain();
         _run.Maintain();
         _run.LookUp(Lookups);
+        _run.FindClaims();
         Rest(findings);
         if (_stop.IsCancellationRequested)
             return [];
 
-        Deliveries.CheckTwice(world, findings);
+        Deliveries.CheckDelivered(world, Ledger, findings);
         Reached.Check(world, HealedAt(), findings);
-        Tables.Check(world, _ledger, findings);
-        Bounds.Check(world, findings);
+        Tables.Check(world, Ledger, findings);
+        Bounds.Check(world, Ledger, findings);
+        KeptClaims.Check(world, findings);
         return findings.All;
     }
 
@@ -90,7 +95,7 @@ internal sealed class Examination
         var end = world.Loop.Now + RestLimit;
         Until(() =>
         {
-            busy.RemoveWhere(peer => !peer.IsUp || (peer.Local!.RunningLookups == 0 && peer.Local.Peer is { RoutesUnderWay: 0, RegionsUnderWay: 0, FetchesUnderWay: 0 } && peer.OpenTasks == 0));
+            busy.RemoveWhere(peer => !peer.IsUp || (peer.Local!.RunningLookups == 0 && peer.Local.Peer is { RoutesUnderWay: 0, RegionsUnderWay: 0, FetchesUnderWay: 0 } && peer is { OpenTasks: 0, OpenBroadcasts: 0 }));
             return busy.Count == 0 || world.Loop.Now >= end;
         });
         findings.Require(busy.Count == 0, "every lookup, broadcast, fetch and task ends", $"{busy.Count} peers were never at rest for two minutes: {Findings.Names(busy)}. The first has {TasksOf(busy.MinBy(peer => peer.Index))}");
@@ -98,7 +103,7 @@ internal sealed class Examination
 
     private static string TasksOf(SimulatedPeer? peer) => peer?.Local is not { } local
         ? "none"
-        : $"{local.RunningLookups} lookups, {local.Peer.RoutesUnderWay} routes, {local.Peer.RegionsUnderWay} regions, {local.Peer.FetchesUnderWay} fetches and {peer.OpenTasks} tasks of the simulation";
+        : $"{local.RunningLookups} lookups, {local.Peer.RoutesUnderWay} routes, {local.Peer.RegionsUnderWay} regions, {local.Peer.FetchesUnderWay} fetches, {peer.OpenBroadcasts} own broadcasts and {peer.OpenTasks} tasks of the simulation";
 
     private void Until(Func<bool> isOver) => _run.World.Loop.RunUntil(() => isOver() || _stop.IsCancellationRequested);
 }
@@ -128,7 +133,7 @@ internal sealed class Findings
 /// <summary>Checks the limits on what a peer stores.</summary>
 internal static class Bounds
 {
-    public static void Check(SimulationWorld world, Findings findings)
+    public static void Check(SimulationWorld world, PayloadLedger ledger, Findings findings)
     {
         int links = 0, bucket = 0, dormant = 0, kept = 0;
         var disagree = 0;
@@ -143,12 +148,21 @@ internal static class Bounds
                 bucket = Math.Max(bucket, neighbours.Table.Bucket(index).Length);
         }
 
+        var published = ledger.Contradictions + Enumerable.Range(0, world.Options.Broadcasts).Sum(number => PartsOf(world, number));
         var maxLinks = world.Options.MaxLinks ?? world.Options.Peers - 1;
         findings.Require(links <= maxLinks, "links stay within their cap", $"{links} links, at most {maxLinks} allowed");
         findings.Require(disagree == 0, "machine and protocol know the same links", $"{disagree} peers differ");
         findings.Require(bucket <= world.Settings.Kademlia.K, "buckets have at most k contacts", $"{bucket} in one");
-        findings.Require(kept <= world.Options.Broadcasts, "a message is kept once", $"{kept} at one peer, of {world.Options.Broadcasts} broadcasts");
+        findings.Require(kept <= published, "a message is kept once", $"{kept} at one peer, of {published} messages and chunks");
         findings.Require(dormant <= world.Settings.Kademlia.DormantSize, "the list of dormant contacts stays within its limit", $"{dormant} at one peer");
+    }
+
+    /// <summary>A peer keeps a large message as its chunks.</summary>
+    private static int PartsOf(SimulationWorld world, int number)
+    {
+        var length = world.PayloadOf(number).Length;
+        var chunks = (length + Chunk.MaxBytes - 1) / Chunk.MaxBytes;
+        return length <= world.Options.MaxWholeBytes ? 1 : chunks + ParityChunks.For(chunks);
     }
 }
 

@@ -1,5 +1,9 @@
+using System.Collections.Concurrent;
 using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Chunks;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
 using HyperToken.Simulation.Runs;
 
@@ -14,7 +18,10 @@ internal sealed class PayloadLedger : IPayloadWatch
     private readonly int[] _lost;
     private readonly int[] _arrived;
     private readonly IReadOnlyList<Contact>?[] _seeds;
+    private readonly HashSet<int>?[] _chunksArrived;
+    private readonly ConcurrentDictionary<(MessageId Id, int Count), Content> _contents = new();
     private int _undelivered;
+    private int _changed;
 
     public PayloadLedger(SimulationWorld world)
     {
@@ -22,11 +29,24 @@ internal sealed class PayloadLedger : IPayloadWatch
         _broadcasts = world.Options.Broadcasts;
         var cells = world.Options.Peers * _broadcasts;
         (_sent, _lost, _arrived) = (new int[cells], new int[cells], new int[cells]);
+        _chunksArrived = new HashSet<int>?[cells];
         _seeds = new IReadOnlyList<Contact>?[world.Options.Peers];
     }
 
     /// <summary>The number of frames that reached a live peer without their message being delivered.</summary>
     public int Undelivered => _undelivered;
+
+    /// <summary>The number of deliveries whose payload was not the published one.</summary>
+    public int Changed => _changed;
+
+    /// <summary>The number of different packs that were sent.</summary>
+    public int Packs => _contents.Values.Count(content => content.Numbers.Length > 1);
+
+    /// <summary>The number of different chunks that were sent.</summary>
+    public int Chunks => _contents.Values.Count(content => content.Chunk is not null);
+
+    /// <summary>The number of broadcasts in which keepers told of a contradiction.</summary>
+    public int Contradictions => _contents.Values.Count(content => content.Numbers.Length == 0);
 
     /// <summary>Returns the number of copies sent to a peer.</summary>
     public int Sent(int peer, int number) => _sent[Cell(peer, number)];
@@ -47,19 +67,52 @@ internal sealed class PayloadLedger : IPayloadWatch
     void IPayloadWatch.Arrived(int receiver, BroadcastFrame frame, bool isUp, Instant now)
     {
         Count(_arrived, receiver, frame);
-        if (isUp && NumbersIn(frame).Any(number => _world.Deliveries!.Micros(receiver, number) == 0 && _world.Deliveries.OriginOf(number) != receiver))
+        var (content, log) = (ContentOf(frame), _world.Deliveries!);
+        if (!isUp || !Completes(receiver, content))
+            return;
+
+        if (Array.Exists(content.Numbers, number => log.Micros(receiver, number) == 0 && log.OriginOf(number) != receiver))
             Interlocked.Increment(ref _undelivered);
     }
 
-    void IPayloadWatch.Joins(int peer, IReadOnlyList<Contact> seeds) => _seeds[peer] = seeds;
+    void IPayloadWatch.Delivered(EnvelopeBody message)
+    {
+        if (!message.Payload.Span.SequenceEqual(_world.PayloadOf(DeliveryLog.NumberOf(message)).Span))
+            Interlocked.Increment(ref _changed);
+    }
 
-    private static IEnumerable<int> NumbersIn(BroadcastFrame frame) => frame.Envelope.OpenAll().Select(DeliveryLog.NumberOf);
+    void IPayloadWatch.Joins(int peer, IReadOnlyList<Contact> seeds)
+    {
+        _seeds[peer] = seeds;
+        Array.Clear(_chunksArrived, Cell(peer, 0), _broadcasts);
+    }
+
+    private static Content Read(EnvelopeBody[] messages) =>
+        new([.. messages.Where(message => message.Type != ClaimConflict.MessageType).Select(DeliveryLog.NumberOf)], messages[0].Chunk);
+
+    /// <summary>Decodes each envelope once. A pack has the id of its last message, so only the count tells the two apart.</summary>
+    private Content ContentOf(BroadcastFrame frame) =>
+        _contents.GetOrAdd((frame.Header.Id, frame.Envelope.Count), static (_, envelope) => Read(envelope.OpenAll()), frame.Envelope);
+
+    /// <summary>Records an arrival, and returns whether the peer must now deliver. A large message is due with the last of its chunks.</summary>
+    private bool Completes(int peer, Content content)
+    {
+        if (content.Chunk is not { } chunk)
+            return true;
+
+        var arrived = _chunksArrived[Cell(peer, content.Numbers[0])] ??= [];
+        return !chunk.IsParity && arrived.Add(chunk.Index) && arrived.Count == chunk.Count;
+    }
 
     private void Count(int[] copies, int peer, BroadcastFrame frame)
     {
-        foreach (var number in NumbersIn(frame))
+        foreach (var number in ContentOf(frame).Numbers)
             Interlocked.Increment(ref copies[Cell(peer, number)]);
     }
 
     private int Cell(int peer, int number) => (peer * _broadcasts) + number;
+
+    /// <param name="Numbers">The simulation's broadcasts in an envelope. There are none if it tells of a contradiction.</param>
+    /// <param name="Chunk">The part of a large message that the envelope carries, or null.</param>
+    private sealed record Content(int[] Numbers, Chunk? Chunk);
 }

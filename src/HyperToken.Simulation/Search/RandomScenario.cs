@@ -17,7 +17,10 @@ internal static class RandomScenario
     private const int LargestMesh = 120;
 
     /// <summary>Returns the scenario for a random seed.</summary>
-    public static SimulationOptions Of(ulong seed)
+    public static SimulationOptions Of(ulong seed) => new RandomLoad(seed).AddTo(PlainOf(seed));
+
+    /// <summary>Returns the network and the faults for a random seed, with a few small broadcasts.</summary>
+    public static SimulationOptions PlainOf(ulong seed)
     {
         var random = new RandomSource(seed ^ Draw.Salt("scenario"));
         bool Chance(int percent) => random.Next(100) < percent;
@@ -97,6 +100,10 @@ internal static class RandomScenario
                 parts.Add(part);
         }
 
+        Add(scenario.Publishers is not null, Text($"publishers {scenario.Publishers}"));
+        if (scenario.Large is { } large)
+            parts.Add($"large {LargeBroadcastsText.Write(large)}");
+        Add(scenario.Claims > 0, Text($"{scenario.Claims} claims, {scenario.SecondClaims} contradicted"));
         Add(scenario.Build == NetworkBuild.Warm, "warm");
         Add(scenario.Holes > 0, Text($"holes {scenario.Holes}"));
         Add(scenario.K != 20, Text($"k {scenario.K}"));

@@ -12,7 +12,7 @@ public sealed class EveryOptionTests
         "--peers 100 --build warm --lookups 100 --loss 0.3 --k 8 --alpha 1 --broadcasts 1",
         "--peers 40 --topology naive,kademlia,supernode,hybrid --lookups 20 --stale 0.3 --broadcasts 3",
         "--peers 40 --topology hybrid --crash-supernodes 0.5 --broadcasts 3",
-        "--peers 40 --plan epidemic --fan-out 4 --ttl 5 --rate 50 --seed 7 --threads 2",
+        "--peers 40 --plan epidemic --fan-out 4 --ttl 5 --publishers 2 --rate 50 --seed 7 --threads 2",
         "--peers 20 --size 1000 --large 50000@2 --max-whole 16384 --bandwidth 1000000 --max-bandwidth 2000000 --broadcasts 2",
         "--peers 40 --latency lognormal:40,0.5 --latency-model frame --processing 1000 --lookups 20",
         "--peers 40 --latency regions --dial-cost --max-links 16 --slow 0.2@5 --lookups 20 --broadcasts 3",

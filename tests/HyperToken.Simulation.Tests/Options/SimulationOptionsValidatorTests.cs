@@ -35,6 +35,7 @@ public sealed class SimulationOptionsValidatorTests
         { "large", Defaults with { Large = new LargeBroadcastOptions(0, 10) } },
         { "large", Defaults with { Large = new LargeBroadcastOptions(16_777_217, 10) } },
         { "large", Defaults with { Large = new LargeBroadcastOptions(1_000, 1) } },
+        { "publishers", Defaults with { Publishers = 0 } },
         { "maxWhole", Defaults with { MaxWholeBytes = 16_383 } },
         { "maxWhole", Defaults with { MaxWholeBytes = 16_777_217 } },
         { "latency", Defaults with { Latency = Uniform(0.5, 10) } },

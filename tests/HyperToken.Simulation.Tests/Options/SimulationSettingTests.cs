@@ -15,6 +15,7 @@ public sealed class SimulationSettingTests
         { "plan", "default", new() },
         { "build", "warm", new() { Build = NetworkBuild.Warm } },
         { "broadcasts", "0", new() { Broadcasts = 0 } },
+        { "publishers", "3", new() { Publishers = 3 } },
         { "rate", "0.5", new() { Rate = 0.5 } },
         { "size", "1024", new() { Size = 1024 } },
         { "large", "1000000@10", new() { Large = new LargeBroadcastOptions(1_000_000, 10) } },

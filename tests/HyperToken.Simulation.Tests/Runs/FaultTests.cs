@@ -22,6 +22,14 @@ public sealed class FaultTests
     }
 
     [Fact]
+    public void Only_the_publishers_broadcast()
+    {
+        var run = new SimulationRun(Fault.Quiet with { Publishers = 2, Broadcasts = 20 }, null, default);
+        run.Run();
+        Assert.Equal(2, Enumerable.Range(0, 20).Select(run.World.Deliveries!.OriginOf).Distinct().Count());
+    }
+
+    [Fact]
     public void Who_crashes_at_the_instant_of_sending_sends_and_takes_nothing()
     {
         var options = Fault.Quiet with { Crash = 0.5, Broadcasts = 1 };

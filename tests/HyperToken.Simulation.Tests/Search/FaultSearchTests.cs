@@ -17,7 +17,21 @@ public sealed class FaultSearchTests
 
     /// <summary>Here the simulator itself was wrong: links to dead peers stayed open, and all peers in a full mesh went on naming them.</summary>
     [Fact]
-    public void What_was_once_found_is_not_found_again() => Assert.Empty(new FaultSearch(new FaultSearchOptions()).Run(1, firstSeed: 20113));
+    public void What_was_once_found_is_not_found_again() => Assert.Empty(new Examination(RandomScenario.PlainOf(20113), default).Run());
+
+    [Fact]
+    public void A_seed_really_sends_packs_chunks_and_contradictions()
+    {
+        var scenario = Enumerable.Range(1, 1_000).Select(seed => FaultSearch.ScenarioOf((ulong)seed))
+            .Where(drawn => drawn is { Publishers: not null, Claims: > 0 } && drawn.Large?.Size > drawn.MaxWholeBytes)
+            .MinBy(drawn => drawn.Peers)!;
+        var examination = new Examination(scenario, default);
+
+        Assert.Empty(examination.Run());
+        Assert.InRange(examination.Ledger.Packs, 1, scenario.Broadcasts / 2);
+        Assert.NotEqual(0, examination.Ledger.Chunks);
+        Assert.NotEqual(0, examination.Ledger.Contradictions);
+    }
 
     [Fact]
     public void A_seed_gives_one_scenario()
@@ -66,6 +80,9 @@ public sealed class FaultSearchTests
             scenario => scenario.Latency is RegionLatency,
             scenario => scenario.LatencyScope == LatencyScope.Frame,
             scenario => scenario.Rate >= 100,
+            scenario => scenario is { Publishers: not null, EffectivePlan: BroadcastPlan.Tree, Loss: > 0 },
+            scenario => scenario.Large?.Size > scenario.MaxWholeBytes,
+            scenario => scenario is { SecondClaims: > 0, Partition: not null },
             scenario => scenario.Lookups > 0,
             scenario => scenario.Stale > 0,
             scenario => scenario.Settle > 0,

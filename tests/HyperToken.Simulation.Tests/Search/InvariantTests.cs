@@ -1,4 +1,5 @@
 using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast.Chunks;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
@@ -53,6 +54,44 @@ public sealed class InvariantTests
         World.Deliveries!.Forget(7);
         ((IPayloadWatch)_ledger).Arrived(7, AnyFrame(), isUp: true, World.Loop.Now);
         Assert.Contains("a payload that reaches a live peer is delivered", Found());
+    }
+
+    [Fact]
+    public void A_large_message_is_due_when_all_its_chunks_have_arrived()
+    {
+        World.Deliveries!.Forget(7);
+        var frame = AnyFrame();
+        var chunks = Chunk.Cut(frame.Envelope.OpenAll()[0] with { Payload = new byte[2 * Chunk.MaxBytes] }, first: 1);
+        foreach (var chunk in new[] { chunks[0], chunks[0], chunks[1] })
+        {
+            Assert.Equal(0, _ledger.Undelivered);
+            ((IPayloadWatch)_ledger).Arrived(7, new(frame.Header with { Id = chunk.Id }, Overlay.Broadcast.Envelope.Seal(chunk)), isUp: true, World.Loop.Now);
+        }
+
+        Assert.Equal(1, _ledger.Undelivered);
+    }
+
+    [Fact]
+    public void A_message_with_the_payload_of_another_is_found()
+    {
+        ((IPeerOutput)Peer).Deliver(AnyFrame().Envelope.OpenAll()[0] with { Payload = World.PayloadOf(1) }, hops: 1);
+        Assert.Contains("a payload is delivered as it was published", Found());
+    }
+
+    [Fact]
+    public void A_lost_claim_and_an_untold_contradiction_are_found()
+    {
+        var run = new SimulationRun(_options with { Claims = 1 }, null, default);
+        run.Run();
+        run.World.Claims!.Find(0, run.World.Loop.Now);
+        run.World.Claims.EndSearches();
+        KeptClaims.Check(run.World, _findings);
+
+        World.Claims = new Simulation.Claims.ClaimLog(_options with { Claims = 1, SecondClaims = 1 });
+        World.Claims.Make(0, isSecond: true, World.Loop.Now);
+        KeptClaims.Check(World, _findings);
+
+        Assert.Equal(["every claim is found in the end", "everybody is told of every contradiction"], _findings.All.Select(finding => finding.Invariant));
     }
 
     [Fact]
@@ -186,9 +225,9 @@ public sealed class InvariantTests
         if (World.Lookups is null)
             _run.LookUp(5);
 
-        Deliveries.CheckTwice(World, _findings);
+        Deliveries.CheckDelivered(World, _ledger, _findings);
         Tables.Check(World, _ledger, _findings);
-        Bounds.Check(World, _findings);
+        Bounds.Check(World, _ledger, _findings);
         return _findings.All.Select(finding => finding.Invariant);
     }
 }

@@ -129,6 +129,13 @@ internal static class BroadcastSettings
             new(0, 100_000),
             o => o.Broadcasts,
             (o, n) => o with { Broadcasts = (int)n }),
+        make.WholeOrNone(
+            "publishers",
+            "N",
+            "Number of random peers that make all broadcasts; none means any peer. Few publishers at a high --rate send packs along trees",
+            new(1, SimulationOptions.MaxPeers),
+            o => o.Publishers,
+            (o, n) => o with { Publishers = (int?)n }),
         make.Number("rate", "R", "Broadcasts per second", new(0.001, 100_000), o => o.Rate, (o, rate) => o with { Rate = rate }),
         make.Whole(
             "size",

@@ -1,0 +1,20 @@
+using HyperToken.Simulation.Runs;
+
+namespace HyperToken.Simulation.Search;
+
+/// <summary>Checks the claims after the faults have ended and peers have looked for each of them again.</summary>
+internal static class KeptClaims
+{
+    public static void Check(SimulationWorld world, Findings findings)
+    {
+        if (world.Claims is not { } log)
+            return;
+
+        // Sessions of a few seconds can end for all keepers before any has passed its claims on.
+        var lost = log.LostKeys.Count(key => world.Options.Churn is null || world.Alive.Any(peer => peer.Local!.Peer.KeptClaims.Any(claim => claim.Key == key)));
+        findings.Require(lost == 0, "every claim is found in the end", $"{lost} of {world.Options.Claims} were not");
+
+        var untold = world.Alive.Where(peer => log.IsUntold(peer.Index)).ToArray();
+        findings.Require(untold.Length == 0, "everybody is told of every contradiction", $"{untold.Length} peers were not: {Findings.Names(untold)}");
+    }
+}

@@ -1,0 +1,66 @@
+using HyperToken.Overlay;
+using HyperToken.Overlay.Strategy;
+using HyperToken.Simulation.Engine;
+using HyperToken.Simulation.Options;
+
+namespace HyperToken.Simulation.Search;
+
+/// <summary>
+/// Adds bursts, large messages and claims to some scenarios. It has random numbers of its own, so a change here leaves every seed
+/// its network and its faults.
+/// </summary>
+internal sealed class RandomLoad(ulong seed)
+{
+    /// <summary>The bytes that the slowest links of a scenario can spread before messages expire.</summary>
+    private const int BytesForSlowLinks = 80 << 10;
+
+    private readonly RandomSource _random = new(seed ^ Draw.Salt("load"));
+
+    public SimulationOptions AddTo(SimulationOptions scenario)
+    {
+        // Messages gather while earlier ones await their acknowledgements, and the other plans have none.
+        if (Chance(65) && scenario.EffectivePlan == BroadcastPlan.Tree)
+            scenario = WithBurst(scenario);
+        if (Chance(20) && scenario.Broadcasts > 1)
+            scenario = WithLarge(scenario);
+        if (Chance(20))
+            scenario = scenario with { Claims = Between(2, 4), SecondClaims = Between(1, 2) };
+
+        return WithEnoughBandwidth(scenario);
+    }
+
+    private static SimulationOptions WithEnoughBandwidth(SimulationOptions scenario)
+    {
+        var bytes = (scenario.Broadcasts * scenario.Size) + (scenario.Large is { } large ? scenario.Broadcasts / large.Every * large.Size : 0);
+        return bytes <= BytesForSlowLinks ? scenario : scenario with { Bandwidth = scenario.Bandwidth * bytes / BytesForSlowLinks };
+    }
+
+    /// <summary>A few peers publish so fast that their messages travel in packs.</summary>
+    private SimulationOptions WithBurst(SimulationOptions scenario)
+    {
+        var broadcasts = Between(20, 200);
+        var burst = scenario with { Publishers = Between(1, 3), Broadcasts = broadcasts, Rate = broadcasts * 1_000 / Between(2, 30) };
+
+        // A burst is over within milliseconds, so most faults have to begin earlier to meet it.
+        return Chance(30) ? burst : burst with
+        {
+            CrashWindow = new TimeWindow(Earlier(burst.CrashWindow.From), Earlier(burst.CrashWindow.To)),
+            Partition = burst.Partition is { } partition ? partition with { Start = Earlier(partition.Start) } : null,
+        };
+
+        static TimeSpan Earlier(TimeSpan time) => TimeSpan.FromMilliseconds((long)time.TotalMilliseconds / 30);
+    }
+
+    /// <summary>One or two messages are too long for a pack, and most of these are cut into chunks.</summary>
+    private SimulationOptions WithLarge(SimulationOptions scenario)
+    {
+        // Parity begins at 50 chunks. So many are cheap only along the trees of a small network.
+        var hasParity = scenario is { EffectivePlan: BroadcastPlan.Tree, Peers: <= 120 } && Chance(60);
+        var size = hasParity ? Between(820_000, 900_000) : Between(10_000, 100_000);
+        return scenario with { Large = new LargeBroadcastOptions(size, Between(Math.Max(2, (scenario.Broadcasts / 3) + 1), scenario.Broadcasts)) };
+    }
+
+    private bool Chance(int percent) => _random.Next(100) < percent;
+
+    private int Between(int min, int max) => min + _random.Next(max - min + 1);
+}
