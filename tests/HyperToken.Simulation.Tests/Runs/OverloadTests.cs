@@ -5,7 +5,7 @@ namespace HyperToken.Simulation.Tests.Runs;
 
 public sealed class OverloadTests
 {
-    // A message costs each peer about two frames: the payload, and an acknowledgement of what it sends on.
+    // A message or a pack costs each peer about two frames: the payload, and an acknowledgement of what it sends on.
     private static readonly SimulationOptions Options = new()
     {
         Peers = 20,
@@ -21,11 +21,22 @@ public sealed class OverloadTests
     [InlineData(100_000)]
     public void Publishers_wait_and_nothing_gets_lost_when_more_is_published_than_can_be_processed(int perSecond)
     {
-        var result = new GossipSimulator(Options with { Rate = perSecond }).Run();
+        // These messages are too long to share a pack.
+        var result = new GossipSimulator(Options with { Rate = perSecond, Size = 8_200 }).Run();
 
         Assert.Equal(1, result.DeliveryRate);
         Assert.InRange(result.LatencyMs!.Max, 0, 5_000);
         Assert.InRange(result.MessagesPerPeer!.Value, 1.9, 2.4);
+    }
+
+    [Fact]
+    public void Short_messages_that_wait_share_their_frames()
+    {
+        var result = new GossipSimulator(Options with { Rate = 100_000 }).Run();
+
+        Assert.Equal(1, result.DeliveryRate);
+        Assert.InRange(result.LatencyMs!.Max, 0, 5_000);
+        Assert.InRange(result.MessagesPerPeer!.Value, 0, 0.2);
     }
 
     [Fact]
