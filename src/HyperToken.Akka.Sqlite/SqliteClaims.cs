@@ -5,8 +5,8 @@ using Microsoft.Data.Sqlite;
 namespace HyperToken.Sqlite;
 
 /// <summary>
-/// The claims of a process's peers in a file of SQLite. Every batch is on the disk before the next one begins, and nobody else can open the file
-/// meanwhile.
+/// The claims of a process's peers in a file of SQLite. Every batch is on the disk before the next one begins. Other programs may read the file
+/// meanwhile, but a second process of ours is refused.
 /// </summary>
 internal sealed class SqliteClaims : IClaimDatabase
 {
@@ -39,8 +39,7 @@ internal sealed class SqliteClaims : IClaimDatabase
         _connection = new SqliteConnection(new SqliteConnectionStringBuilder { DataSource = path, Pooling = false, DefaultTimeout = LockSeconds }.ToString());
         try
         {
-            _connection.Open();
-            Prepare(path);
+            Open(path);
         }
         catch (Exception failure)
         {
@@ -88,17 +87,38 @@ internal sealed class SqliteClaims : IClaimDatabase
             _connection.Dispose();
     }
 
-    private void Prepare(string path)
+    private void Open(string path)
     {
-        // The lock stays until the file is closed. The journal mode is a change to the file, so look first whose it is.
-        Run("PRAGMA locking_mode = EXCLUSIVE");
+        try
+        {
+            Open(path, lockingMode: "NORMAL");
+        }
+        catch (SqliteException failure) when (failure.SqliteErrorCode == SQLitePCL.raw.SQLITE_IOERR)
+        {
+            // Readers need a file of shared memory, which a full disk and some file systems refuse. The claims matter more than readers do.
+            _connection.Close();
+            Open(path, lockingMode: "EXCLUSIVE");
+        }
+    }
+
+    private void Open(string path, string lockingMode)
+    {
+        _connection.Open();
+        Run($"PRAGMA locking_mode = {lockingMode}");
+
+        // The journal mode is a change to the file, so look first whose it is.
         bool isNew;
         using (_connection.BeginTransaction())
             isNew = IsNew(path);
 
         // FULL: a batch survives a crash of the machine.
         Run("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL");
+
+        // Every connection holds a shared lock from its first read until it closes. So one exclusive transaction proves that no other process uses the
+        // file. SQLite returns from that mode only if it has read the file in the normal one before.
+        Run("SELECT count(*) FROM sqlite_schema; PRAGMA locking_mode = EXCLUSIVE");
         using var transaction = _connection.BeginTransaction();
+        Run($"PRAGMA locking_mode = {lockingMode}");
         if (isNew)
             Run($"PRAGMA application_id = {Application}; PRAGMA user_version = {Format}; {Schema}");
 

@@ -71,6 +71,21 @@ public sealed class SqliteClaimsTests : IDisposable
         Refused("open", "it is in use");
     }
 
+    [Fact]
+    public void Others_should_be_able_to_copy_a_file_that_is_in_use()
+    {
+        var claim = Claimed("coin 1", 1);
+        using var file = new SqliteClaims(Path("claims"));
+        Run("claims", $"VACUUM INTO '{Path("empty")}'");
+        file.Write([Kept(Peer, claim)]);
+        Run("claims", $"VACUUM INTO '{Path("copy")}'");
+        file.Write([Kept(Peer, Claimed("coin 2", 1))]);
+
+        using var copy = new SqliteClaims(Path("copy"));
+        Assert.Equal([claim.ToByteArray()], copy.Read(Peer));
+        Assert.Equal(2, file.Read(Peer).Count);
+    }
+
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     private static Claim Claimed(string key, byte value, int days = 1) => Claim.Sign(Alice, Claim.KeyOf(key), [value], DateTimeOffset.UtcNow.AddDays(days));

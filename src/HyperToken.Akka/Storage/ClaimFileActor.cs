@@ -27,7 +27,7 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path) : Unt
     private readonly Dictionary<(PeerId Peer, PeerId Key), StoredKey> _waiting = [];
     private readonly Queue<(PeerId Peer, IActorRef Asker)> _readers = [];
     private Job? _job;
-    private bool _hasFailed;
+    private string? _failure;
     private bool _leavesOutRemovals;
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -80,12 +80,12 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path) : Unt
         var rest = Unwritten();
         try
         {
-            database.Write(rest);
-            database.Dispose();
+            using (database)
+                database.Write(rest);
         }
         catch (Exception failure)
         {
-            _log.Error(failure, "The claims of {0} keys could not be written to {1} before the end", rest.Length, path);
+            _log.Error("The claims of {0} keys could not be written to {1} before the end: {2}", rest.Length, path, failure.Message);
         }
     }
 
@@ -138,24 +138,30 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path) : Unt
 
     private void Finish(Done done)
     {
-        if (_hasFailed)
+        if (_failure is not null && done.Job.Keys.Length > 0)
+        {
+            _failure = null;
             _log.Info("Claims can be written to {0} again", path);
+        }
+
         if (done.Damaged > 0)
             _log.Warning("{0} claims in {1} are damaged and left out", done.Damaged, path);
 
         done.Job.Asker.Tell(done.Claims);
-        (_job, _hasFailed) = (null, false);
+        _job = null;
     }
 
     private void Fail(Failed failed)
     {
         var (job, cause) = failed;
-        _log.Warning(cause, "{0} cannot be used. The claims of {1} keys wait for the next attempt in {2} s", path, job.Keys.Length + _waiting.Count, RetryAfter.TotalSeconds);
+        if (cause.Message != _failure)
+            _log.Warning("{0} cannot be used, so new claims are in memory only. It is tried again every {1} s: {2}", path, RetryAfter.TotalSeconds, cause.Message);
+
         foreach (var key in job.Keys)
             _waiting.TryAdd((key.Peer, key.Key), key);
 
         job.Asker.Tell(new Status.Failure(new ClaimFileException($"The file of claims {path} cannot be used: {cause.Message}", cause)));
-        (_job, _hasFailed) = (null, true);
+        (_job, _failure) = (null, cause.Message);
         Timers.StartSingleTimer(Retry.Instance, Retry.Instance, RetryAfter);
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
+using Akka.Event;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Storage;
@@ -48,6 +49,26 @@ public sealed class ClaimFileActorTests : LiveTestKit
         var again = _disk.Take();
         Assert.Equal(2, Assert.Single(again.Keys).Claims.Count);
         again.Succeed();
+    }
+
+    [Fact]
+    public async Task A_disk_that_stays_full_should_be_logged_once_and_without_a_stack_trace()
+    {
+        Sys.EventStream.Subscribe(TestActor, typeof(Warning));
+        _file.Tell(Keeps("a", 1));
+        _disk.Take().Fail();
+        var read = _file.Ask<Claim[]>(new ClaimFileActor.Read(Peer), Patience);
+        _disk.Take().Fail();
+        await Assert.ThrowsAsync<ClaimFileException>(() => read);
+        var stopped = _file.GracefulStop(Patience);
+        TestActor.Tell("no more");
+        _disk.Take().Succeed();
+        await stopped;
+
+        var warning = await ExpectMsgAsync<Warning>();
+        Assert.Null(warning.Cause);
+        Assert.Contains("the disk is full", warning.Message.ToString());
+        await ExpectMsgAsync("no more");
     }
 
     [Fact]
