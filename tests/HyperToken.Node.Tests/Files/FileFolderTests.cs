@@ -20,6 +20,31 @@ public sealed class FileFolderTests : IDisposable
     }
 
     [Fact]
+    public void A_folder_at_its_limit_should_refuse_files_until_some_are_removed()
+    {
+        var earlier = FileFolder.Open(_temporary.Path).Save("earlier", new byte[10_000]);
+        var folder = FileFolder.Open(_temporary.Path, maxBytes: 20_000);
+        folder.Save("fits", new byte[10_000]);
+
+        Assert.Contains("--save-limit", Assert.Throws<IOException>(() => folder.Save("empty", default)).Message);
+        File.Delete(earlier);
+        folder.Save("later", new byte[10_000]);
+        Assert.Equal(["fits", "later"], _temporary.Files);
+    }
+
+    [Theory]
+    [InlineData(1_000_000, 50_000)]
+    [InlineData(1_000_000_000_000, 1_000_000_000)]
+    public void The_end_of_the_disk_should_stay_free(long total, long reserve)
+    {
+        var folder = new FileFolder(_temporary.Path, new FolderSpace(_temporary.Path, null) { Disk = _ => (total, reserve + 5000) });
+
+        Assert.Contains("would stay free", Assert.Throws<IOException>(() => folder.Save("large", new byte[5001])).Message);
+        folder.Save("fits", new byte[5000]);
+        Assert.Equal(["fits"], _temporary.Files);
+    }
+
+    [Fact]
     public void A_folder_that_cannot_be_used_should_be_refused_at_once()
     {
         var file = Path.Combine(_temporary.Path, "file");

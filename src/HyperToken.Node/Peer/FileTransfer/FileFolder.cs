@@ -1,19 +1,21 @@
 namespace HyperToken.Node.Peer.FileTransfer;
 
 /// <summary>The folder for files that other peers send. It never overwrites a file: the next one of the same name gets a number.</summary>
-internal sealed class FileFolder(string path)
+internal sealed class FileFolder(string path, FolderSpace space)
 {
     private const string Unfinished = ".unfinished";
 
     /// <summary>Creates the folder if need be, and checks that files can be saved there, before the peer starts.</summary>
+    /// <param name="path">The folder.</param>
+    /// <param name="maxBytes">How much its files may take together; null for no limit.</param>
     /// <exception cref="UsageException">They cannot.</exception>
-    public static FileFolder Open(string path)
+    public static FileFolder Open(string path, long? maxBytes = null)
     {
         try
         {
             Directory.CreateDirectory(path);
             File.Delete(WriteUnfinished(path, default));
-            return new FileFolder(path);
+            return new FileFolder(path, new FolderSpace(path, maxBytes));
         }
         catch (Exception unwritable) when (unwritable is IOException or UnauthorizedAccessException or ArgumentException)
         {
@@ -25,10 +27,11 @@ internal sealed class FileFolder(string path)
     /// <param name="name">The name that its sender gave it.</param>
     /// <param name="content">The content.</param>
     /// <returns>The path of the saved file.</returns>
-    /// <exception cref="IOException">It cannot be saved.</exception>
+    /// <exception cref="IOException">There is no room for it, or it cannot be saved.</exception>
     /// <exception cref="UnauthorizedAccessException">Writing is not allowed.</exception>
     public string Save(string name, ReadOnlyMemory<byte> content)
     {
+        space.Take(content.Length);
         var unfinished = WriteUnfinished(path, content);
         try
         {
