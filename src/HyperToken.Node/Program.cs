@@ -1,3 +1,7 @@
 using HyperToken.Node;
+using HyperToken.Node.Streams;
 
-return await HyperTokenCommandLine.RunAsync(args, Console.Out, Console.Error);
+StandardStreams.Open();
+var exitCode = await HyperTokenCommandLine.RunAsync(args, Console.Out, Console.Error);
+var isComplete = StandardStreams.Finish();
+return exitCode == ExitCode.Success && !isComplete ? ExitCode.Failure : exitCode;

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.NetworkInformation;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using HyperToken.Node.Peer;
@@ -57,6 +58,14 @@ public sealed class HealthTests
     [InlineData("127.0.0.1 ::1", null)]
     public void A_machine_should_advertise_its_own_address_only_if_it_has_just_one(string addresses, string? own) =>
         Assert.Equal(own, OwnAddress.OnlyOf(addresses.Split(' ').Select(IPAddress.Parse))?.ToString());
+
+    [Fact]
+    public void A_sandbox_that_hides_the_addresses_should_not_crash_the_program() =>
+        Assert.Null(OwnAddress.OnlyOf(Enumerable.Range(0, 1).Select<int, IPAddress>(_ => throw new NetworkInformationException())));
+
+    [Fact]
+    public void The_unit_for_systemd_should_let_the_relay_find_its_address() =>
+        Assert.Matches("RestrictAddressFamilies=.*AF_NETLINK", File.ReadAllText(RepositoryFile.Find("docs/operating.md")));
 
     private static async Task<(int ExitCode, string Error)> AskAsync(string address)
     {

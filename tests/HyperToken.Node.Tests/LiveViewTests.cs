@@ -1,4 +1,5 @@
 using HyperToken.Node.Reporting;
+using HyperToken.Node.Streams;
 using HyperToken.Node.Up;
 using HyperToken.Node.Up.Broadcasts;
 using HyperToken.Node.Up.Input;
@@ -41,7 +42,7 @@ public sealed class LiveViewTests
     {
         await using (var view = new LiveView(Terminal(), null))
         {
-            using var error = new LogWriter(view.Log);
+            using var error = new LineWriter(view.Log);
             error.WriteLine("logged");
             error.Write("half ");
             error.WriteLine("and half");

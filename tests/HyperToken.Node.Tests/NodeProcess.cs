@@ -36,7 +36,13 @@ internal sealed class NodeProcess : IDisposable
     public static NodeProcess Start(params string[] arguments) => StartWith(new Dictionary<string, string>(), arguments);
 
     /// <summary>With further environment variables.</summary>
-    public static NodeProcess StartWith(IReadOnlyDictionary<string, string> environment, params string[] arguments)
+    public static NodeProcess StartWith(IReadOnlyDictionary<string, string> environment, params string[] arguments) => Launch(environment, [], arguments);
+
+    /// <summary>Through a script of bash, in which <c>"$@"</c> is the program with its arguments. For Linux only.</summary>
+    public static NodeProcess StartInShell(string script, params string[] arguments) =>
+        Launch(new Dictionary<string, string>(), ["bash", "-c", script, "bash"], arguments);
+
+    private static NodeProcess Launch(IReadOnlyDictionary<string, string> environment, string[] shell, string[] arguments)
     {
         var dotnet = Environment.ProcessPath is { } host && Path.GetFileNameWithoutExtension(host) == "dotnet" ? host : "dotnet";
         var start = new ProcessStartInfo(OperatingSystem.IsLinux() ? "env" : dotnet)
@@ -50,8 +56,8 @@ internal sealed class NodeProcess : IDisposable
         // Tests run in the background inherit a shell's "ignore Ctrl-C", and so would the process they signal.
         if (OperatingSystem.IsLinux())
         {
-            start.ArgumentList.Add("--default-signal=INT");
-            start.ArgumentList.Add(dotnet);
+            foreach (var word in (string[])["--default-signal=INT,HUP", .. shell, dotnet])
+                start.ArgumentList.Add(word);
         }
 
         start.ArgumentList.Add(Path.Combine(AppContext.BaseDirectory, "hypertoken.dll"));
@@ -89,6 +95,16 @@ internal sealed class NodeProcess : IDisposable
         }
     }
 
+    /// <summary>Waits until standard error holds a text.</summary>
+    public Task LogsAsync(string text) => _error.ShowsAsync(text);
+
+    /// <summary>Sends it a signal, such as <c>TERM</c>.</summary>
+    public async Task SignalAsync(string signal)
+    {
+        using var kill = Process.Start("kill", [$"-{signal}", $"{Id}"]);
+        await kill.WaitForExitAsync();
+    }
+
     /// <summary>Waits for its end and for all it wrote.</summary>
     /// <returns>The exit code.</returns>
     public async Task<int> ExitAsync()
@@ -108,7 +124,7 @@ internal sealed class NodeProcess : IDisposable
     public void Dispose()
     {
         if (!_process.HasExited)
-            _process.Kill();
+            _process.Kill(entireProcessTree: true);
 
         _process.Dispose();
     }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Sockets;
 using System.Text;
 
 namespace HyperToken.Node.Tests;
@@ -25,6 +26,67 @@ public sealed class TelemetryTests : IDisposable
     [Fact]
     public async Task Metrics_and_traces_should_reach_the_collector()
     {
+        using var peer = await PublishAsync(("OTEL_RESOURCE_ATTRIBUTES", "deployment.environment=test"));
+
+        await GotAsync("/v1/metrics", "hypertoken.broadcast.published", "north", "deployment.environment");
+        await GotAsync("/v1/traces", "publish", "hypertoken.peer.id", "north");
+    }
+
+    [Fact]
+    public async Task Metrics_and_traces_should_go_to_their_own_endpoints_also_without_a_scheme()
+    {
+        using var peer = await PublishAsync(
+            ("OTEL_EXPORTER_OTLP_METRICS_ENDPOINT", $"{_endpoint}figures"), ("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", $"{_endpoint["http://".Length..]}spans"));
+
+        await GotAsync("/figures", "hypertoken.broadcast.published");
+        await GotAsync("/spans", "publish");
+        await peer.LogsAsync($"it is read as {_endpoint}spans");
+    }
+
+    [LinuxTheory]
+    [InlineData("OTEL_TRACES_EXPORTER", "none", "/v1/metrics")]
+    [InlineData("OTEL_METRICS_EXPORTER", "none", "/v1/traces")]
+    [InlineData("OTEL_TRACES_SAMPLER", "parentbased_always_off", "/v1/metrics")]
+    public async Task What_is_turned_off_should_not_be_sent(string variable, string value, string other)
+    {
+        using var peer = await PublishAsync((variable, value));
+        await GotAsync(other, "publish");
+        await peer.SignalAsync("TERM");
+
+        Assert.Equal(0, await peer.ExitAsync());
+        Assert.Equal([other], _got.Keys);
+    }
+
+    [LinuxFact]
+    public async Task A_collector_that_is_gone_should_be_logged()
+    {
+        _collector.Stop();
+        using var peer = await PublishAsync();
+
+        await peer.LogsAsync("Connection refused");
+    }
+
+    [LinuxFact]
+    public async Task A_relay_should_leave_before_it_waits_for_a_collector_that_hangs()
+    {
+        using var hanging = new TcpListener(IPAddress.Loopback, 0);
+        hanging.Start();
+        using var relay = NodeProcess.StartInShell(
+            $"""OTEL_EXPORTER_OTLP_ENDPOINT=http://{hanging.LocalEndpoint} exec "$@" """, "relay", "--listen", "127.0.0.1:0", "--json");
+        await relay.ShowsAsync("ready");
+        await relay.SignalAsync("TERM");
+
+        // The only export of this short run is the last one.
+        using var export = await hanging.AcceptSocketAsync().WaitAsync(Patience);
+        var exportedAt = DateTimeOffset.UtcNow;
+        Assert.Equal(0, await relay.ExitAsync());
+        Assert.Equal("left", relay.Events[^1].GetProperty("event").GetString());
+        Assert.True(relay.Events[^1].GetProperty("time").GetDateTimeOffset() <= exportedAt);
+    }
+
+    /// <summary>Starts a peer that sends everything to the collector unless these variables say otherwise, and gives it a line.</summary>
+    private async Task<NodeProcess> PublishAsync(params (string Name, string Value)[] variables)
+    {
         var environment = new Dictionary<string, string>
         {
             ["OTEL_EXPORTER_OTLP_ENDPOINT"] = _endpoint,
@@ -32,14 +94,14 @@ public sealed class TelemetryTests : IDisposable
             ["OTEL_METRIC_EXPORT_INTERVAL"] = "200",
             ["OTEL_BSP_SCHEDULE_DELAY"] = "200",
             ["OTEL_TRACES_SAMPLER"] = "always_on",
-            ["OTEL_RESOURCE_ATTRIBUTES"] = "deployment.environment=test",
         };
-        using var peer = NodeProcess.StartWith(environment, "peer", "--listen", "127.0.0.1:0", "--name", "north");
-        await peer.ShowsAsync("listens at");
-        await peer.Input.WriteLineAsync("hello");
+        foreach (var (name, value) in variables)
+            environment[name] = value;
 
-        await GotAsync("/v1/metrics", "hypertoken.broadcast.published", "north", "deployment.environment");
-        await GotAsync("/v1/traces", "publish", "hypertoken.peer.id", "north");
+        var peer = NodeProcess.StartWith(environment, "peer", "--listen", "127.0.0.1:0", "--name", "north");
+        await peer.Input.WriteLineAsync("hello");
+        await peer.ShowsAsync("listens at");
+        return peer;
     }
 
     private async Task CollectAsync()

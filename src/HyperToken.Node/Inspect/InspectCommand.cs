@@ -43,7 +43,7 @@ internal sealed class InspectCommand
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellation)
     {
         var settings = Read(parsed);
-        using var signals = new StopSignals(cancellation);
+        using var signals = StopSignals.OrClosedOutput(cancellation);
         return await new InspectRun(settings, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error).RunAsync(signals.Token);
     }
 

@@ -4,8 +4,8 @@ using HyperToken.Node.Reporting;
 namespace HyperToken.Node.Logs;
 
 /// <summary>
-/// Writes each log event of the actor system as one line to standard error: time, level, source, message, exception. It writes at once, on the thread
-/// that logs, so nothing is lost when the actor system stops. Public because the actor system creates it by name.
+/// Writes each log event of the actor system as one line to standard error: time, level, source, message, exception. It is no actor, so nothing
+/// is lost when the actor system stops. Public because the actor system creates it by name.
 /// </summary>
 public sealed class StandardErrorLogger : MinimalLogger
 {
@@ -14,6 +14,9 @@ public sealed class StandardErrorLogger : MinimalLogger
     /// <inheritdoc />
     protected override void Log(object message) =>
         Console.Error.WriteLine(message is LogEvent logged ? Format(logged) : OnOneLine($"{message}"));
+
+    /// <summary>The line that takes the place of lines that the log has lost.</summary>
+    internal static string FormatGap(string gap) => Format(new Warning("log", typeof(StandardErrorLogger), gap));
 
     /// <summary>The line for one event.</summary>
     internal static string Format(LogEvent logged)

@@ -48,8 +48,8 @@ internal sealed class PeerCommand
         var settings = _network.Read(parsed, config);
         var files = _files.ReadFiles(parsed, maxBytes);
         var folder = _files.OpenFolder(parsed);
-        using var signals = new StopSignals(cancellation);
-        using var output = EventWriter.OpenStandardOutput(_network.IsJson(parsed));
+        using var signals = StopSignals.OrClosedOutput(cancellation);
+        using var output = EventWriter.QueueStandardOutput(_network.IsJson(parsed));
         return await new PeerRun(settings, parsed.GetValue(_leaf), files, folder, output).RunAsync(signals.Token);
     }
 }

@@ -10,7 +10,7 @@ internal static class PeerHelp
 
         {EnvironmentOptions.Help}
 
-        The peer runs until Ctrl-C or SIGTERM and then leaves the network in order. The end of its input does not stop it.
+        The peer runs until Ctrl-C, SIGTERM or SIGHUP and then leaves the network in order. The end of its input does not stop it.
 
         {NetworkOptions.ExitCodes}
 

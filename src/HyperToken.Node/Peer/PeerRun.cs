@@ -1,9 +1,7 @@
-using System.Text;
 using Akka.Actor;
 using HyperToken.Inspection;
 using HyperToken.Node.Peer.FileTransfer;
 using HyperToken.Node.Reporting;
-using HyperToken.Node.Up.Input;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Peers;
 using HyperToken.Relay.Overlay;
@@ -43,8 +41,8 @@ internal sealed class PeerRun
         var address = listener is null ? null : PeerSetup.AdvertisedAddress(_settings, listener.Endpoint, "ws");
         var peer = await PeerSetup.StartAsync(_settings, system, new PeerOptions { Keys = keys, Address = address });
         listener?.Serve(peer);
+        await using var telemetry = await Telemetry.StartAsync(peer, _settings.Name);
         bool hasCrashed;
-        using (await Telemetry.StartAsync(peer, _settings.Name))
         await using (await peer.SubscribeAsync(Hear))
         await using (var admin = await PeerSetup.OpenAdminAsync(_settings, peer, new NetworkQuery(await NetworkStatus.StartAsync(peer, _settings.Name))))
         {
@@ -67,32 +65,9 @@ internal sealed class PeerRun
     {
         await using var seeds = await PeerSetup.JoinAsync(_settings, system, peer, _output);
         var sending = _sender.RunAsync(peer, seeds.Tried, stop);
-        var lines = new LineReader(Console.OpenStandardInput(), peer.Extension.Settings.Peer.Broadcast.MaxPayloadBytes);
-        while (await lines.ReadAsync(refused => _output.Report(new ErrorEvent(refused)), stop) is { } line)
-            await BroadcastAsync(peer, line);
-
-        try
-        {
-            await Task.Delay(Timeout.Infinite, stop);
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            // Somebody stopped the program, or the peer has crashed.
-        }
-
+        await new LineSender(peer, _output).RunAsync(stop);
+        await Task.Delay(Timeout.Infinite, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await sending;
-    }
-
-    private async Task BroadcastAsync(HyperTokenPeer peer, string line)
-    {
-        try
-        {
-            await peer.BroadcastAsync("line", Encoding.UTF8.GetBytes(line));
-        }
-        catch (Exception refused) when (refused is PeerBusyException or ArgumentException or PeerUnavailableException or AskTimeoutException)
-        {
-            _output.Report(new ErrorEvent(refused.Message));
-        }
     }
 
     private void Hear(IPeerEvent happened)

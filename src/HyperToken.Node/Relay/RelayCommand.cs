@@ -85,8 +85,8 @@ internal sealed class RelayCommand
         OverlayListenerSettings.Create(config);
         var certificate = parsed.GetValue(_certificate) is { } path ? new ServerCertificate(path, parsed.GetValue(_certificateKey)) : null;
         var settings = new RelayRunSettings(_network.Read(parsed, config), ClientSettings.Create(config), certificate);
-        using var signals = new StopSignals(cancellation);
-        using var output = EventWriter.OpenStandardOutput(_network.IsJson(parsed));
+        using var signals = StopSignals.OrClosedOutput(cancellation);
+        using var output = EventWriter.QueueStandardOutput(_network.IsJson(parsed));
         return await new RelayRun(settings, output).RunAsync(signals.Token);
     }
 

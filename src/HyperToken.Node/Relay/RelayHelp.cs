@@ -13,7 +13,7 @@ internal static class RelayHelp
 
         Clients connect as they do to HyperToken's original relay: new PeerConnection("ws://127.0.0.1:3000"). Clients of all joined relays see and reach each other. GET /health tells how many there are.
 
-        The relay runs until Ctrl-C or SIGTERM, then tells its clients and leaves the network in order.
+        The relay runs until Ctrl-C, SIGTERM or SIGHUP, then tells its clients and leaves the network in order.
 
         {NetworkOptions.ExitCodes}
 

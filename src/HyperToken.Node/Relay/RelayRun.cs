@@ -34,16 +34,16 @@ internal sealed class RelayRun
         var own = $"{scheme}://{server.Endpoint}";
         var address = peerSettings.Advertise ?? server.CertifiedAddress(PeerSetup.AdvertisedAddress(peerSettings, server.Endpoint, scheme));
         var peer = await PeerSetup.StartAsync(peerSettings, system, new PeerOptions { Keys = keys, Address = address });
+        await using var telemetry = await Telemetry.StartAsync(peer, peerSettings.Name);
         bool hasCrashed;
-        using (await Telemetry.StartAsync(peer, peerSettings.Name))
         await using (var relay = await server.ServeAsync(peer, _settings.Clients))
         await using (var admin = await PeerSetup.OpenAdminAsync(peerSettings, peer, new NetworkQuery(await NetworkStatus.StartAsync(peer, peerSettings.Name)), new RelayQuery(relay)))
         {
             _output.Report(new RelayReadyEvent(Engine.Name, peer.Id.ToString(), own, PeerSetup.AddressOf(peer)) { Admin = admin?.Address.ToString() });
             PeerSetup.WarnOfListening(peerSettings, HyperTokenExtension.For(system).Settings, _output);
-            using var end = CancellationTokenSource.CreateLinkedTokenSource(stop, relay.Stopped);
+            using var end = CancellationTokenSource.CreateLinkedTokenSource(stop, relay.Stopped, peer.Stopped);
             await ServeAsync(system, peer, relay, end.Token);
-            hasCrashed = relay.Stopped.IsCancellationRequested;
+            hasCrashed = relay.Stopped.IsCancellationRequested || peer.Stopped.IsCancellationRequested;
         }
 
         if (!peer.Stopped.IsCancellationRequested)

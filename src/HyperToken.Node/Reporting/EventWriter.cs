@@ -1,4 +1,5 @@
-using System.Text;
+using HyperToken.Node.Peer;
+using HyperToken.Node.Streams;
 
 namespace HyperToken.Node.Reporting;
 
@@ -10,17 +11,16 @@ internal sealed class EventWriter(TextWriter output, bool isJson) : IDisposable
     /// <summary>Whether programs read the events, and not people.</summary>
     public bool IsJson => isJson;
 
-    /// <summary>Takes standard output for events alone: whatever else writes to the console goes to standard error from now on.</summary>
-    public static EventWriter OpenStandardOutput(bool isJson)
-    {
-        var output = new StreamWriter(Console.OpenStandardOutput(), new UTF8Encoding(false));
-        Console.SetOut(Console.Error);
-        return new EventWriter(output, isJson);
-    }
+    /// <summary>Writes to standard output, and waits while its reader is busy.</summary>
+    public static EventWriter OpenStandardOutput(bool isJson) => TakeOver(StandardStreams.OpenOutput(), isJson);
+
+    /// <summary>Writes to standard output, and never waits. A warning takes the place of events that had to be dropped.</summary>
+    public static EventWriter QueueStandardOutput(bool isJson) =>
+        TakeOver(StandardStreams.QueueOutput(gap => LinesOf(new PeerWarningEvent($"{gap}."), isJson).Single()), isJson);
 
     public void Report(ProgramEvent happened)
     {
-        IEnumerable<string> lines = isJson ? [happened.ToJson()] : happened.ToLines().Select(Printable.Of);
+        var lines = LinesOf(happened, isJson);
         lock (_lock)
         {
             foreach (var line in lines)
@@ -31,4 +31,14 @@ internal sealed class EventWriter(TextWriter output, bool isJson) : IDisposable
     }
 
     public void Dispose() => output.Dispose();
+
+    /// <summary>Takes standard output for events alone: whatever else writes to the console goes to standard error from now on.</summary>
+    private static EventWriter TakeOver(TextWriter output, bool isJson)
+    {
+        StandardStreams.QueueError();
+        Console.SetOut(Console.Error);
+        return new EventWriter(output, isJson);
+    }
+
+    private static IEnumerable<string> LinesOf(ProgramEvent happened, bool isJson) => isJson ? [happened.ToJson()] : happened.ToLines().Select(Printable.Of);
 }

@@ -1,4 +1,6 @@
+using Akka.Event;
 using HyperToken.Metrics;
+using Microsoft.Extensions.DependencyInjection;
 using OpenTelemetry;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
@@ -7,14 +9,16 @@ using OpenTelemetry.Trace;
 namespace HyperToken.Node.Reporting;
 
 /// <summary>Sends the metrics and traces of a peer to a collector, if the usual variables of OpenTelemetry name one.</summary>
-internal sealed class Telemetry : IDisposable
+internal sealed class Telemetry : IAsyncDisposable
 {
     private const string RuntimeMeter = "System.Runtime";
 
     /// <summary>Traces one broadcast of a hundred, unless the operator chooses another share.</summary>
     private const double DefaultShare = 0.01;
 
-    private static readonly string[] Endpoints = ["OTEL_EXPORTER_OTLP_ENDPOINT", "OTEL_EXPORTER_OTLP_METRICS_ENDPOINT", "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT"];
+    /// <summary>How long the process waits at its end for a collector. Supervisors kill a process that takes ten seconds to stop.</summary>
+    private static readonly TimeSpan LastExport = TimeSpan.FromSeconds(3);
+
     private readonly IDisposable[] _running;
 
     private Telemetry(params IDisposable[] running) => _running = running;
@@ -24,36 +28,55 @@ internal sealed class Telemetry : IDisposable
     /// <param name="name">The name of this process.</param>
     public static async Task<Telemetry> StartAsync(HyperTokenPeer peer, string name)
     {
-        if (!Endpoints.Any(IsSet) || Environment.GetEnvironmentVariable("OTEL_SDK_DISABLED") is "true")
+        var variables = new TelemetryVariables(Environment.GetEnvironmentVariable);
+        var log = Logging.GetLogger(peer.Extension.System, "OpenTelemetry");
+        foreach (var warning in variables.Warnings)
+            log.Warning("{0}", warning);
+        if (!variables.SendsMetrics && !variables.SendsTraces)
             return new Telemetry();
 
+        foreach (var (variable, value) in variables.Corrected)
+            Environment.SetEnvironmentVariable(variable, value);
+
+        var failures = new ExportFailures(log);
         var figures = await PeerMetrics.StartAsync(peer);
-        var metrics = Sdk.CreateMeterProviderBuilder()
-            .ConfigureResource(Describe)
-            .AddMeter(PeerMetrics.MeterName, RuntimeMeter)
-            .AddOtlpExporter()
-            .Build();
-        var traces = Sdk.CreateTracerProviderBuilder().ConfigureResource(Describe).AddSource(PeerMetrics.MeterName);
-        if (!IsSet("OTEL_TRACES_SAMPLER"))
-            traces.SetSampler(new TraceIdRatioBasedSampler(DefaultShare));
+        var services = Configure(name, variables.HasSampler).BuildServiceProvider();
 
-        return new Telemetry(traces.AddOtlpExporter().Build(), metrics, figures);
+        // A provider starts to send when it is first asked for.
+        if (variables.SendsMetrics)
+            services.GetRequiredService<MeterProvider>();
+        if (variables.SendsTraces)
+            services.GetRequiredService<TracerProvider>();
 
-        void Describe(ResourceBuilder resource)
+        return new Telemetry(services, figures, failures);
+    }
+
+    /// <summary>Sends what is left. Call it after the peer has left its network: a collector may hang.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        try
         {
-            resource.AddService("hypertoken", serviceVersion: Engine.Version, serviceInstanceId: name);
-
-            // The operator's variables win over the lines above.
-            resource.AddEnvironmentVariableDetector();
+            await Task.Run(() => Array.ForEach(_running, running => running.Dispose())).WaitAsync(LastExport);
+        }
+        catch (TimeoutException)
+        {
+            Console.Error.WriteLine($"hypertoken: the collector did not take the last metrics and traces within {LastExport.TotalSeconds} s.");
         }
     }
 
-    /// <summary>Sends what is left.</summary>
-    public void Dispose()
+    private static IServiceCollection Configure(string name, bool hasSampler)
     {
-        foreach (var running in _running)
-            running.Dispose();
+        // The operator's variables win over our description of the service.
+        var sdk = new Builder(new ServiceCollection())
+            .ConfigureResource(resource => resource.AddService("hypertoken", serviceVersion: Engine.Version, serviceInstanceId: name).AddEnvironmentVariableDetector())
+            .WithMetrics(metrics => metrics.AddMeter(PeerMetrics.MeterName, RuntimeMeter))
+            .WithTracing(traces => traces.AddSource(PeerMetrics.MeterName));
+        if (!hasSampler)
+            sdk.WithTracing(traces => traces.SetSampler(new TraceIdRatioBasedSampler(DefaultShare)));
+
+        // Unlike AddOtlpExporter, this also reads the variables for metrics alone and for traces alone.
+        return sdk.UseOtlpExporter().Services;
     }
 
-    private static bool IsSet(string variable) => !string.IsNullOrEmpty(Environment.GetEnvironmentVariable(variable));
+    private sealed record Builder(IServiceCollection Services) : IOpenTelemetryBuilder;
 }

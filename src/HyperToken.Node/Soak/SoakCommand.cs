@@ -31,7 +31,7 @@ internal static class SoakCommand
 
         command.SetAction(async (parsed, cancellation) =>
         {
-            using var signals = new StopSignals(cancellation);
+            using var signals = StopSignals.OrClosedOutput(cancellation);
             var run = new SoakRun(parsed.GetValue(peers), TimeSpan.FromMinutes(parsed.GetValue(minutes)), parsed.GetValue(seed), parsed.InvocationConfiguration.Output);
             return await run.RunAsync(signals.Token);
         });

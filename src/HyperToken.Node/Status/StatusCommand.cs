@@ -47,7 +47,7 @@ internal static class StatusCommand
         command.SetAction(async (parsed, cancellation) =>
         {
             var settings = ask.Read(parsed, parsed.GetValue(url)!) with { Query = "network", View = StatusText.Of };
-            using var signals = new StopSignals(cancellation);
+            using var signals = StopSignals.OrClosedOutput(cancellation);
             return await new InspectRun(settings, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error).RunAsync(signals.Token);
         });
         command.Options.Add(new HelpOption { Action = new VerbHelp(Help) });

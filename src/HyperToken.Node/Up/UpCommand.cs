@@ -80,7 +80,7 @@ internal sealed class UpCommand
             await parsed.InvocationConfiguration.Error.WriteLineAsync("hypertoken: --ttl changes nothing here: broadcasts along a tree always have 64 hops.");
 
         var terminal = new UpTerminal(settings);
-        using var signals = new StopSignals(cancellation);
+        using var signals = StopSignals.OrClosedOutput(cancellation);
         var lines = terminal.OpenLines();
         await using var output = terminal.OpenOutput();
         return await new UpRun(settings, lines, output).RunAsync(signals.Token);

@@ -1,4 +1,5 @@
 using HyperToken.Node.Reporting;
+using HyperToken.Node.Streams;
 using HyperToken.Node.Up.Input;
 using HyperToken.Node.Up.Output;
 using Spectre.Console;
@@ -43,8 +44,10 @@ internal sealed class UpTerminal
             return new LineOutput(EventWriter.OpenStandardOutput(_settings.Json), Console.Error);
 
         var view = new LiveView(AnsiConsole.Console, _editor);
-        if (!Console.IsErrorRedirected)
-            Console.SetError(new LogWriter(view.Log));
+        if (Console.IsErrorRedirected)
+            StandardStreams.QueueError();
+        else
+            Console.SetError(new LineWriter(view.Log));
 
         return view;
     }

@@ -109,7 +109,7 @@ internal sealed class LineEditor : ILineSource
             {
             }
         }
-        catch (InvalidOperationException)
+        catch (Exception closed) when (closed is InvalidOperationException or IOException)
         {
             // The terminal was closed.
             _lines.Writer.TryComplete();

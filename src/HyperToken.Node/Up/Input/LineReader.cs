@@ -53,7 +53,6 @@ internal sealed class LineReader : ILineSource
 
     private void ReadAll(TextLines lines)
     {
-        Exception? broken = null;
         try
         {
             while (lines.Read() is { } line)
@@ -62,21 +61,29 @@ internal sealed class LineReader : ILineSource
                     continue;
 
                 var problem = ProblemOf(line, lines.IsCut);
-                var next = problem is null ? (line, null) : ((string?)null, $"line {lines.Number} of the input was not broadcast: {problem}");
-                while (!_lines.Writer.TryWrite(next))
-                    _lines.Writer.WaitToWriteAsync().AsTask().Wait();
+                Add(problem is null ? (line, null) : (null, $"line {lines.Number} of the input was not broadcast: {problem}"));
             }
         }
         catch (UnauthorizedAccessException)
         {
             // nohup puts a file that cannot be read in the place of the terminal: there is no input.
         }
-        catch (IOException e)
+        catch (OperationCanceledException)
         {
-            broken = e;
+            // The program has closed its input. A line without its end is not broadcast.
+        }
+        catch (IOException unreadable)
+        {
+            Add((null, $"the input cannot be read after line {lines.Number}: {unreadable.Message}"));
         }
 
-        _lines.Writer.Complete(broken);
+        _lines.Writer.Complete();
+    }
+
+    private void Add((string? Line, string? Problem) next)
+    {
+        while (!_lines.Writer.TryWrite(next))
+            _lines.Writer.WaitToWriteAsync().AsTask().Wait();
     }
 
     private string? ProblemOf(string line, bool isCut)

@@ -1,13 +1,19 @@
 using System.Text;
 
-namespace HyperToken.Node.Up.Output;
+namespace HyperToken.Node.Streams;
 
-/// <summary>Stands in for standard error while a live view owns the terminal: passes on whole lines.</summary>
-internal sealed class LogWriter(Action<string> write) : TextWriter
+/// <summary>Stands in for a standard stream, and passes on whole lines.</summary>
+internal sealed class LineWriter(Action<string> write) : TextWriter
 {
     private readonly StringBuilder _begun = new();
 
     public override Encoding Encoding => Encoding.UTF8;
+
+    public override void WriteLine(string? value)
+    {
+        write(_begun + value);
+        _begun.Clear();
+    }
 
     public override void Write(char value)
     {

@@ -1,0 +1,50 @@
+using System.Text;
+using Akka.Actor;
+using HyperToken.Node.Reporting;
+using HyperToken.Node.Streams;
+using HyperToken.Node.Up.Input;
+
+namespace HyperToken.Node.Peer;
+
+/// <summary>Broadcasts the lines of standard input.</summary>
+internal sealed class LineSender(HyperTokenPeer peer, EventWriter output)
+{
+    /// <summary>How long a stopping peer goes on with the lines that a pipe has taken already.</summary>
+    private static readonly TimeSpan LastLines = TimeSpan.FromSeconds(3);
+
+    /// <summary>Runs until the input ends or the program stops.</summary>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        using var late = CancellationTokenSource.CreateLinkedTokenSource(peer.Stopped);
+        await using var stopping = stop.Register(() => late.CancelAfter(LastLines));
+
+        // The writer of a pipe takes its lines for sent, so read them all. The pipe ends by itself after the stop.
+        var pipe = InputPipe.Open(stop);
+        var lines = new LineReader(pipe ?? Console.OpenStandardInput(), peer.Extension.Settings.Peer.Broadcast.MaxPayloadBytes);
+        var unsent = 0;
+        while (await lines.ReadAsync(Report, pipe is null ? stop : CancellationToken.None) is { } line)
+        {
+            if (late.IsCancellationRequested)
+                unsent++;
+            else
+                await BroadcastAsync(line);
+        }
+
+        if (unsent > 0)
+            Report($"{Figure.Count(unsent, "line")} at the end of the input could not be broadcast before the peer stopped.");
+    }
+
+    private async Task BroadcastAsync(string line)
+    {
+        try
+        {
+            await peer.BroadcastAsync("line", Encoding.UTF8.GetBytes(line));
+        }
+        catch (Exception refused) when (refused is PeerBusyException or ArgumentException or PeerUnavailableException or AskTimeoutException)
+        {
+            Report(refused.Message);
+        }
+    }
+
+    private void Report(string error) => output.Report(new ErrorEvent(error));
+}

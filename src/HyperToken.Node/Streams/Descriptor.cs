@@ -1,0 +1,113 @@
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace HyperToken.Node.Streams;
+
+/// <summary>
+/// A standard stream of Linux or macOS. The streams of .NET do not suffice here. Those of <see cref="Console"/> hide that a reader has gone, and share
+/// one lock, so a blocked one blocks the other. A <see cref="FileStream"/> keeps its own position, and so overwrites lines after <c>2&gt;&amp;1</c>.
+/// </summary>
+internal sealed class Descriptor(int number)
+{
+    public static readonly Descriptor Input = new(0);
+    public static readonly Descriptor Output = new(1);
+    public static readonly Descriptor Error = new(2);
+
+    private const int Interrupted = 4;
+    private const int BrokenPipe = 32;
+    private static readonly int WouldBlock = OperatingSystem.IsLinux() ? 11 : 35;
+
+    [Flags]
+    private enum States : short
+    {
+        None = 0,
+        Readable = 1,
+        Writable = 4,
+        Broken = 8,
+        HungUp = 16,
+    }
+
+    /// <summary>Whether it is a file, and not a pipe, a socket or a terminal.</summary>
+    public bool IsFile
+    {
+        get
+        {
+            using var stream = new FileStream(new SafeFileHandle(number, ownsHandle: false), FileAccess.Read, bufferSize: 0);
+            return stream.CanSeek;
+        }
+    }
+
+    /// <summary>Waits until <see cref="Read"/> would not block, and returns false if the time ends first.</summary>
+    public bool WaitToRead(TimeSpan limit) => Wait(States.Readable, limit) != States.None;
+
+    /// <summary>Waits until the other end is closed, and returns false if the time ends first.</summary>
+    public bool WaitForClose(TimeSpan limit) => (Wait(States.None, limit) & (States.Broken | States.HungUp)) != States.None;
+
+    /// <summary>Reads some bytes and returns their number, which is 0 at the end.</summary>
+    /// <exception cref="IOException">It cannot be read.</exception>
+    public int Read(Span<byte> bytes)
+    {
+        nint count;
+        while ((count = SystemRead(number, ref MemoryMarshal.GetReference(bytes), bytes.Length)) < 0)
+            WaitOrThrow(Marshal.GetLastPInvokeError(), States.Readable);
+
+        return (int)count;
+    }
+
+    /// <summary>Writes some of the bytes and returns their number, which is 0 if the reader has gone.</summary>
+    /// <exception cref="IOException">It cannot be written.</exception>
+    public int Write(ReadOnlySpan<byte> bytes)
+    {
+        nint count;
+        while ((count = SystemWrite(number, ref MemoryMarshal.GetReference(bytes), bytes.Length)) < 0)
+        {
+            var error = Marshal.GetLastPInvokeError();
+            if (error == BrokenPipe)
+                return 0;
+
+            WaitOrThrow(error, States.Writable);
+        }
+
+        return (int)count;
+    }
+
+    /// <summary>Closes this end by putting another file in its place. A free number would go to the next socket.</summary>
+    public void ReplaceBy(SafeFileHandle file)
+    {
+        if (SystemDuplicate((int)file.DangerousGetHandle(), number) < 0)
+            throw new IOException(Marshal.GetLastPInvokeErrorMessage());
+    }
+
+    private void WaitOrThrow(int error, States wanted)
+    {
+        if (error != Interrupted && error != WouldBlock)
+            throw new IOException(Marshal.GetPInvokeErrorMessage(error));
+
+        Wait(wanted, Timeout.InfiniteTimeSpan);
+    }
+
+    private States Wait(States wanted, TimeSpan limit)
+    {
+        var request = new PollRequest(number, wanted, States.None);
+        while (SystemPoll(ref request, 1, (int)limit.TotalMilliseconds) < 0 && Marshal.GetLastPInvokeError() == Interrupted)
+        {
+        }
+
+        return request.Found;
+    }
+
+    [DllImport("libc", EntryPoint = "read", SetLastError = true)]
+    private static extern nint SystemRead(int descriptor, ref byte bytes, nint count);
+
+    [DllImport("libc", EntryPoint = "write", SetLastError = true)]
+    private static extern nint SystemWrite(int descriptor, ref byte bytes, nint count);
+
+    [DllImport("libc", EntryPoint = "poll", SetLastError = true)]
+    private static extern int SystemPoll(ref PollRequest requests, nuint count, int milliseconds);
+
+    [DllImport("libc", EntryPoint = "dup2", SetLastError = true)]
+    private static extern int SystemDuplicate(int from, int to);
+
+    [StructLayout(LayoutKind.Sequential)]
+    private readonly record struct PollRequest(int Descriptor, States Wanted, States Found);
+}
