@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
@@ -40,8 +41,8 @@ internal sealed class Descriptor(int number)
     /// <summary>Waits until <see cref="Read"/> would not block, and returns false if the time ends first.</summary>
     public bool WaitToRead(TimeSpan limit) => Wait(States.Readable, limit) != States.None;
 
-    /// <summary>Waits until the other end is closed, and returns false if the time ends first.</summary>
-    public bool WaitForClose(TimeSpan limit) => (Wait(States.None, limit) & (States.Broken | States.HungUp)) != States.None;
+    /// <summary>Waits until the other end is closed, and returns false if the system cannot tell.</summary>
+    public bool WaitForClose() => (Wait(States.None, Timeout.InfiniteTimeSpan) & (States.Broken | States.HungUp)) != States.None;
 
     /// <summary>Reads some bytes and returns their number, which is 0 at the end.</summary>
     /// <exception cref="IOException">It cannot be read.</exception>
@@ -69,6 +70,18 @@ internal sealed class Descriptor(int number)
         }
 
         return (int)count;
+    }
+
+    /// <summary>Returns the other descriptors of this process for the same pipe, on Linux. The runtime keeps a copy of each standard stream.</summary>
+    public Descriptor[] Copies()
+    {
+        var all = new DirectoryInfo("/proc/self/fd");
+        if (new FileInfo($"{all}/{number}").LinkTarget is not { } pipe)
+            return [];
+
+        // One socket may serve as input and as output, and the output has to stay open.
+        var copies = all.EnumerateFileSystemInfos().Where(link => link.LinkTarget == pipe).Select(link => int.Parse(link.Name, CultureInfo.InvariantCulture));
+        return [.. copies.Where(copy => copy > 2).Select(copy => new Descriptor(copy))];
     }
 
     /// <summary>Closes this end by putting another file in its place. A free number would go to the next socket.</summary>

@@ -1,5 +1,3 @@
-using System.Runtime.InteropServices;
-
 namespace HyperToken.Node.Streams;
 
 /// <summary>
@@ -42,8 +40,10 @@ internal sealed class InputPipe(Descriptor pipe, CancellationToken stop) : OneWa
     private MemoryStream TakeRestAndClose()
     {
         // Prepare everything first: what arrives between the last look and the closing is lost, and no system call does both at once.
-        Marshal.PrelinkAll(typeof(Descriptor));
         using var nothing = File.OpenHandle("/dev/null");
+        foreach (var copy in pipe.Copies())
+            copy.ReplaceBy(nothing);
+
         var rest = new byte[MaxRestBytes];
         var length = 0;
 

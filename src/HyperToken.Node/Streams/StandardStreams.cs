@@ -66,7 +66,7 @@ internal static class StandardStreams
 
     private static void WatchOutput()
     {
-        if (Descriptor.Output.WaitForClose(Timeout.InfiniteTimeSpan))
+        if (Descriptor.Output.WaitForClose())
             Closed.Cancel();
     }
 

@@ -97,6 +97,18 @@ public sealed class StandardStreamTests
         Assert.DoesNotContain("half", listener.Output);
     }
 
+    [LinuxFact]
+    public async Task A_stopping_peer_should_refuse_further_input()
+    {
+        // The log that nobody reads keeps the process alive for a moment after it has left.
+        using var peer = NodeProcess.StartInShell($"""{FullPipe} exec "$@" 2>&3""", ["peer", .. Anywhere, "--log-level", "debug"]);
+        await peer.ShowsAsync("ready");
+        await peer.SignalAsync("TERM");
+        await peer.ShowsAsync("left");
+
+        Assert.Throws<IOException>(() => peer.Input.WriteLine("too late"));
+    }
+
     private static async Task<NodeProcess> JoinAsync(NodeProcess first)
     {
         await first.ShowsAsync("ready");
