@@ -1,3 +1,4 @@
+using System.CommandLine;
 using HyperToken.Node.Peer.FileTransfer;
 using HyperToken.Node.Tests.Simulate;
 
@@ -23,7 +24,7 @@ public sealed class FileFolderTests : IDisposable
     public void A_folder_at_its_limit_should_refuse_files_until_some_are_removed()
     {
         var earlier = FileFolder.Open(_temporary.Path).Save("earlier", new byte[10_000]);
-        var folder = FileFolder.Open(_temporary.Path, maxBytes: 20_000);
+        var folder = OpenBy("--save-files", _temporary.Path, "--save-limit", "20 KB");
         folder.Save("fits", new byte[10_000]);
 
         Assert.Contains("--save-limit", Assert.Throws<IOException>(() => folder.Save("empty", default)).Message);
@@ -50,5 +51,22 @@ public sealed class FileFolderTests : IDisposable
         var file = Path.Combine(_temporary.Path, "file");
         File.WriteAllText(file, "");
         Assert.Contains("--save-files", Assert.Throws<UsageException>(() => FileFolder.Open(file)).Message);
+    }
+
+    [Fact]
+    public void A_limit_that_is_no_size_or_has_no_folder_should_be_refused()
+    {
+        Assert.Contains("is 'much'", Assert.Throws<UsageException>(() => OpenBy("--save-files", _temporary.Path, "--save-limit", "much")).Message);
+        Assert.Contains("needs --save-files", Assert.Throws<UsageException>(() => OpenBy("--save-limit", "1GB")).Message);
+    }
+
+    private static FileFolder OpenBy(params string[] arguments)
+    {
+        var options = new FileTransferOptions();
+        var command = new Command("peer");
+        foreach (var option in options.All)
+            command.Options.Add(option);
+
+        return options.OpenFolder(command.Parse(arguments))!;
     }
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using HyperToken.UserInput;
 
 namespace HyperToken.Node.Peer.FileTransfer;
 
@@ -17,7 +18,13 @@ internal sealed class FileTransferOptions
         HelpName = "DIR",
     };
 
-    public Option[] All => [_send, _save];
+    private readonly Option<string?> _limit = new("--save-limit")
+    {
+        Description = "How much the files in that folder may take together, such as 10GB. In any case 5 % of the disk, or 1 GB if that is less, stay free",
+        HelpName = "SIZE",
+    };
+
+    public Option[] All => [_send, _save, _limit];
 
     /// <summary>The checked files to send.</summary>
     /// <param name="parsed">The command line.</param>
@@ -27,6 +34,12 @@ internal sealed class FileTransferOptions
         [.. (parsed.GetValue(_send) ?? []).Select(path => FileToSend.Check(path, maxBytes))];
 
     /// <summary>The folder for received files; null if they are not saved.</summary>
-    /// <exception cref="UsageException">It cannot be written to.</exception>
-    public FileFolder? OpenFolder(ParseResult parsed) => parsed.GetValue(_save) is { } path ? FileFolder.Open(path) : null;
+    /// <exception cref="UsageException">It cannot be written to, or its limit is wrong.</exception>
+    public FileFolder? OpenFolder(ParseResult parsed) => (parsed.GetValue(_save), parsed.GetValue(_limit)) switch
+    {
+        (null, null) => null,
+        (null, _) => throw new UsageException("--save-limit needs --save-files DIR."),
+        (var path, null) => FileFolder.Open(path),
+        var (path, limit) => FileFolder.Open(path, Units.ReadBytes(limit) ?? throw new UsageException($"--save-limit is '{limit}'; allowed: a size such as 500MB or 10GB.")),
+    };
 }
