@@ -29,6 +29,9 @@ internal sealed class ClaimLog
     private readonly Instant[] _contradictedAt;
     private readonly Instant[][] _toldAt;
 
+    /// <summary>The second claims, except those whose authors were told that nobody keeps them.</summary>
+    private readonly Claim?[] _seconds;
+
     public ClaimLog(SimulationOptions options)
     {
         _options = options;
@@ -41,6 +44,7 @@ internal sealed class ClaimLog
         _findMicros = new int[options.Claims];
         _contacts = new int[options.Claims];
         _contradictedAt = new Instant[options.SecondClaims];
+        _seconds = new Claim?[options.SecondClaims];
         _toldAt = new Instant[options.SecondClaims][];
         for (var i = 0; i < _toldAt.Length; i++)
             Array.Fill(_toldAt[i] = new Instant[options.Peers], Instant.Never);
@@ -60,13 +64,14 @@ internal sealed class ClaimLog
     /// <summary>Returns the claim with a number, or one that contradicts it, as a peer makes it.</summary>
     public Claim Make(int number, bool isSecond, Instant now)
     {
+        var author = _authors[(number + (isSecond ? 1 : 0)) % _authors.Length];
+        var claim = Claim.Sign(author, KeyOf(_options, number), [], DateTimeOffset.UnixEpoch + (now - Instant.Zero) + Lifetime);
         if (isSecond)
-            _contradictedAt[number] = now;
+            (_seconds[number], _contradictedAt[number]) = (claim, now);
         else
             _states[number] = ClaimState.Making;
 
-        var author = _authors[(number + (isSecond ? 1 : 0)) % _authors.Length];
-        return Claim.Sign(author, KeyOf(_options, number), [], DateTimeOffset.UnixEpoch + (now - Instant.Zero) + Lifetime);
+        return claim;
     }
 
     /// <summary>Returns the key of a claim as a peer looks for it.</summary>
@@ -79,12 +84,16 @@ internal sealed class ClaimLog
         return KeyOf(_options, number);
     }
 
-    /// <summary>Records the end of a request. The ends of second claims change nothing.</summary>
+    /// <summary>Records the end of a request.</summary>
     public void Completed(ClaimResult result, Instant now)
     {
         var number = _numbers[result.Key];
         _contacts[number] = Math.Max(_contacts[number], result.Contacts);
-        if (_states[number] == ClaimState.Making)
+        if (result is { Keepers: 0, Claims: [var refused] } && ReferenceEquals(refused, _seconds.ElementAtOrDefault(number)))
+        {
+            _seconds[number] = null;
+        }
+        else if (_states[number] == ClaimState.Making)
         {
             _states[number] = result.Keepers > 0 ? ClaimState.Made : ClaimState.Refused;
         }
@@ -115,9 +124,9 @@ internal sealed class ClaimLog
     /// <summary>Whether every live peer was told of all contradictions.</summary>
     public bool IsEverybodyTold(SimulationWorld world) => Array.TrueForAll(_toldAt, told => world.Alive.All(peer => IsHostile(world, peer.Index) || told[peer.Index] != Instant.Never));
 
-    /// <summary>Whether a peer has yet to be told of a second claim. In a partition, there may have been nobody to make one.</summary>
-    public bool IsUntold(int peer) =>
-        Enumerable.Range(0, _toldAt.Length).Any(number => _contradictedAt[number] != Instant.Zero && _toldAt[number][peer] == Instant.Never);
+    /// <summary>Whether a peer has yet to be told of a contradiction. There is none if one of the two claims found no keeper.</summary>
+    public bool IsUntold(int peer) => Enumerable.Range(0, _toldAt.Length)
+        .Any(number => _seconds[number] is not null && _states[number] != ClaimState.Refused && _toldAt[number][peer] == Instant.Never);
 
     public ClaimFigures Figures(SimulationWorld world)
     {

@@ -94,6 +94,22 @@ public sealed class InvariantTests
         Assert.Equal(["every claim is found in the end", "everybody is told of every contradiction"], _findings.All.Select(finding => finding.Invariant));
     }
 
+    [Theory]
+    [InlineData(0, 1, false)]
+    [InlineData(1, 0, false)]
+    [InlineData(1, 1, true)]
+    public void A_contradiction_is_due_if_both_claims_found_a_keeper(int keepersOfFirst, int keepersOfSecond, bool isDue)
+    {
+        var log = new Simulation.Claims.ClaimLog(_options with { Claims = 1, SecondClaims = 1 });
+        foreach (var (isSecond, keepers) in new[] { (false, keepersOfFirst), (true, keepersOfSecond) })
+        {
+            var claim = log.Make(0, isSecond, Instant.Zero);
+            log.Completed(new(claim.Key, [claim], keepers, Answers: keepers), Instant.Zero);
+        }
+
+        Assert.Equal(isDue, log.IsUntold(7));
+    }
+
     [Fact]
     public void A_second_delivery_is_found()
     {
