@@ -13,6 +13,7 @@ internal sealed class NodeProcess : IDisposable
     private readonly string _command;
     private string _error = "";
     private readonly ConcurrentDictionary<string, int> _heard = new();
+    private readonly ConcurrentQueue<string> _linked = new();
     private int _messages;
     private int _otherRelays;
 
@@ -34,6 +35,9 @@ internal sealed class NodeProcess : IDisposable
     /// <summary>How many other relays it knows, if it is one.</summary>
     public int OtherRelays => Volatile.Read(ref _otherRelays);
 
+    /// <summary>The ids of the peers to which it has or had a link.</summary>
+    public IReadOnlyList<string> EverLinked => [.. _linked.Distinct()];
+
     /// <summary>Whether it has ended.</summary>
     public bool HasExited { get; private set; }
 
@@ -51,21 +55,10 @@ internal sealed class NodeProcess : IDisposable
     /// <summary>Starts it on one of several <see cref="Machines"/>.</summary>
     /// <param name="machine">What comes before the command.</param>
     /// <param name="arguments">The command line of <c>hypertoken</c>.</param>
-    public static NodeProcess StartOn(string[] machine, params string[] arguments)
-    {
-        string[] command = [.. machine, "dotnet", Path.Combine(AppContext.BaseDirectory, "hypertoken.dll"), .. arguments, "--json"];
-        var start = new ProcessStartInfo(command[0], command[1..])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
+    public static NodeProcess StartOn(string[] machine, params string[] arguments) => Launch(machine, AppContext.BaseDirectory, arguments);
 
-        // Two dozen processes share a small machine.
-        start.Environment["DOTNET_gcServer"] = "0";
-        start.Environment["DOTNET_TieredPGO"] = "0";
-        return new NodeProcess(Process.Start(start)!, string.Join(' ', arguments));
-    }
+    /// <summary>Starts the program in a folder, such as one of the <see cref="ReleasedPrograms"/>.</summary>
+    public static NodeProcess StartFrom(string folder, params string[] arguments) => Launch([], folder, arguments);
 
     /// <summary>Waits until it can be connected to.</summary>
     /// <returns>What it says of itself.</returns>
@@ -88,6 +81,22 @@ internal sealed class NodeProcess : IDisposable
         _process.WaitForExit();
         _process.Dispose();
         HasExited = true;
+    }
+
+    private static NodeProcess Launch(string[] machine, string folder, string[] arguments)
+    {
+        string[] command = [.. machine, "dotnet", Path.Combine(folder, "hypertoken.dll"), .. arguments, "--json"];
+        var start = new ProcessStartInfo(command[0], command[1..])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+
+        // Two dozen processes share a small machine.
+        start.Environment["DOTNET_gcServer"] = "0";
+        start.Environment["DOTNET_TieredPGO"] = "0";
+        return new NodeProcess(Process.Start(start)!, string.Join(' ', arguments));
     }
 
     private async Task<JsonElement> SaidAsync(TaskCompletionSource<JsonElement> said, string what)
@@ -119,6 +128,8 @@ internal sealed class NodeProcess : IDisposable
         }
         else if (line.StartsWith("""{"event":"ready",""", StringComparison.Ordinal))
             _ready.TrySetResult(JsonDocument.Parse(line).RootElement);
+        else if (line.StartsWith("""{"event":"link",""", StringComparison.Ordinal))
+            _linked.Enqueue(JsonDocument.Parse(line).RootElement.GetProperty("peer").GetString()!);
         else if (line.StartsWith("""{"event":"network",""", StringComparison.Ordinal))
             Volatile.Write(ref _otherRelays, JsonDocument.Parse(line).RootElement.GetProperty("relays").GetInt32());
         else if (line.StartsWith("""{"event":"joined",""", StringComparison.Ordinal))

@@ -1,0 +1,183 @@
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using Akka.Actor;
+using HyperToken.Inspection;
+using HyperToken.Overlay.Identity;
+using Xunit.Abstractions;
+
+namespace HyperToken.EndToEnd.Tests;
+
+/// <summary>Today's peers send packs. Released peers know none, and must still hear and pass on every message.</summary>
+public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
+{
+    /// <summary>More lines than a link queues frames, so that unpacked packs and their acknowledgements could overflow it.</summary>
+    private const int Burst = 2_000;
+
+    private static readonly string Today = AppContext.BaseDirectory;
+    private static readonly string[] Listen = ["--listen", "127.0.0.1:0"];
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("hypertoken-").FullName;
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
+    private readonly List<NodeProcess> _peers = [];
+    private int _lines;
+
+    [ReleasedFact]
+    public async Task Peers_of_all_versions_should_hear_everything_once()
+    {
+        var first = Start(Today, Listen);
+        string[] join = [.. Listen, "--join", await ReportedAsync(first, "address")];
+        var second = Start(Today, join);
+        Start(ReleasedPrograms.BeforeSignatures, join);
+        var released = Start(ReleasedPrograms.BeforePacks, join);
+        await Task.WhenAll(_peers.Skip(1).Select(peer => peer.JoinedAsync()));
+        await GreetAsync();
+
+        await PublishPacksAsync(through: first, released);
+        await AllSayAsync(count: 200);
+
+        await AssertNoneRefusedOrHeardAgainAsync(first, second, released);
+    }
+
+    /// <summary>Each end of the chain is a leaf that allows a link to its neighbour only, so messages have no other way.</summary>
+    [ReleasedFact]
+    public async Task Signatures_of_packs_should_hold_along_a_chain_through_a_released_peer()
+    {
+        var forwarder = Start(Today, [.. Listen, .. RequireSignatures()]);
+        var released = Start(ReleasedPrograms.BeforePacks, [.. Listen, .. RequireSignatures(), "--join", await ReportedAsync(forwarder, "address")]);
+        await released.JoinedAsync();
+        var last = Start(Today, ["--leaf", .. RequireSignatures(await OnlyLinkToAsync(released)), "--join", await ReportedAsync(released, "address")]);
+        await GreetAsync();
+
+        await PublishPacksAsync(through: forwarder, released);
+        await AllSayAsync(count: 200);
+
+        Assert.Equal([await ReportedAsync(released, "id")], last.EverLinked);
+        await AssertNoneRefusedOrHeardAgainAsync(forwarder, released, last);
+    }
+
+    [ReleasedFact]
+    public async Task A_cluster_with_a_released_member_should_hear_everything_once()
+    {
+        var port = Ports.FreeInARow(3);
+        var first = Start(Today, Member(0));
+        await first.ReadyAsync();
+        var second = Start(Today, Member(1));
+        var released = Start(ReleasedPrograms.BeforePacks, Member(2));
+        await GreetAsync();
+
+        await PublishPacksAsync(through: first, released);
+        await AllSayAsync(count: 200);
+
+        await AssertNoneRefusedOrHeardAgainAsync(first, second, released);
+
+        string[] Member(int number) => [.. Listen, "--cluster", $"127.0.0.1:{port + number}", "--cluster-seed", $"127.0.0.1:{port}"];
+    }
+
+    public void Dispose()
+    {
+        foreach (var peer in _peers)
+        {
+            peer.Dispose();
+            output.WriteLine(peer.Error);
+        }
+
+        _http.Dispose();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    private static async Task<string> ReportedAsync(NodeProcess peer, string field) => (await peer.ReadyAsync()).GetProperty(field).GetString()!;
+
+    private static async Task<string> OnlyLinkToAsync(NodeProcess peer) => $"hypertoken.allowed-peers = [\"{await ReportedAsync(peer, "id")}\"]";
+
+    private static Task HeardAsync(string[] lines, IEnumerable<NodeProcess> hearers)
+    {
+        var missing = hearers.Select(peer => lines.Count(line => peer.TimesHeard(line) == 0));
+        return Patience.UntilAsync(() => missing.Sum() == 0, () => $"of {lines[0]} to {lines[^1]}, the peers lack {string.Join(", ", missing)}");
+    }
+
+    private NodeProcess Start(string program, string[] options)
+    {
+        string[] admin = program == ReleasedPrograms.BeforeSignatures ? [] : ["--admin", "127.0.0.1:0"];
+        _peers.Add(NodeProcess.StartFrom(program, ["peer", .. options, .. admin]));
+        return _peers[^1];
+    }
+
+    private string[] RequireSignatures(params string[] otherSettings)
+    {
+        var file = Path.Combine(_folder, $"{_peers.Count}.conf");
+        File.WriteAllLines(file, ["hypertoken.signatures = required", .. otherSettings]);
+        return ["--config", file];
+    }
+
+    /// <summary>Waits until the peers are one network: each has heard a line of every other.</summary>
+    private async Task GreetAsync()
+    {
+        await Task.WhenAll(_peers.Select(peer => peer.ReadyAsync()));
+        await Patience.UntilAsync(() => _peers.All(peer => peer.EverLinked.Count > 0), () => "a peer has no link");
+        await AllSayAsync(count: 1);
+    }
+
+    /// <summary>
+    /// Starts a leaf of a new peer in this process, lets it publish a burst, and checks that all peers hear it and that packs have formed.
+    /// The program would not do as the origin: it waits for each line before it reads the next, so its packs are a matter of luck.
+    /// </summary>
+    private async Task PublishPacksAsync(NodeProcess through, NodeProcess released)
+    {
+        using var system = ActorSystem.Create("origin", $"""
+            {await OnlyLinkToAsync(through)}
+            hypertoken.signatures = required
+            hypertoken.publish.max-waiting = {Burst}
+            hypertoken.publish.max-wait = {Patience.Limit.TotalSeconds} s
+            hypertoken.link.handshake-timeout = 30 s
+            akka.loglevel = WARNING
+            """);
+        var origin = await system.HyperToken().StartPeerAsync(new PeerOptions { Keys = KeyPair.Generate() });
+        await origin.JoinAsync(await origin.IntroduceAsync(await ReportedAsync(through, "address")));
+
+        var lines = NewLines(Burst);
+        await Task.WhenAll(lines.Select(line => origin.BroadcastAsync("line", Encoding.UTF8.GetBytes(line))));
+        await HeardAsync(lines, _peers);
+
+        // Without packs, each line would have a frame and a signature of its own.
+        var links = JsonSerializer.Deserialize<LinksView>(await InspectAsync(through, "admin/links"), JsonSerializerOptions.Web)!.Links;
+        var frames = Assert.Single(links, link => link.Id == origin.Id.ToString()).FramesIn;
+        var signatures = await CounterAsync(released, "signature_checked");
+        output.WriteLine($"{Burst} lines: the new peer has read {frames} frames, and the released peer has checked {signatures} signatures.");
+        Assert.InRange(frames, 1, Burst / 2);
+        Assert.InRange(signatures, 1, Burst / 2);
+        await system.Terminate();
+    }
+
+    /// <summary>Lets all peers say lines at the same time, and waits until the others have heard them.</summary>
+    private Task AllSayAsync(int count) => Task.WhenAll(_peers.Select(async speaker =>
+    {
+        var lines = NewLines(count);
+        await speaker.SayAsync(string.Join('\n', lines));
+        await HeardAsync(lines, _peers.Except([speaker]));
+    }));
+
+    private string[] NewLines(int count) => [.. Enumerable.Range(0, count).Select(_ => $"line {++_lines}")];
+
+    /// <summary>Repair could hide refused signatures from the hearers, so this reads the counters too.</summary>
+    private async Task AssertNoneRefusedOrHeardAgainAsync(params NodeProcess[] checkers)
+    {
+        foreach (var peer in checkers)
+        {
+            Assert.Equal(0, await CounterAsync(peer, "signature_forged"));
+            Assert.Equal(0, await CounterAsync(peer, "signature_missing"));
+        }
+
+        Assert.All(_peers, peer => Assert.Empty(peer.HeardAgain()));
+    }
+
+    private async Task<long> CounterAsync(NodeProcess peer, string name)
+    {
+        var metrics = await InspectAsync(peer, "metrics");
+        var line = Assert.Single(metrics.Split('\n'), line => line.StartsWith($"hypertoken_{name}_total", StringComparison.Ordinal));
+        return long.Parse(line.Split(' ')[1], CultureInfo.InvariantCulture);
+    }
+
+    private async Task<string> InspectAsync(NodeProcess peer, string path) =>
+        await _http.GetStringAsync(new Uri(new Uri(await ReportedAsync(peer, "admin")), path));
+}

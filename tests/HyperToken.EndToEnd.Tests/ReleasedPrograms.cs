@@ -1,0 +1,26 @@
+namespace HyperToken.EndToEnd.Tests;
+
+/// <summary>Finds the folders of the released programs, which <c>.ci/build-released</c> builds.</summary>
+internal static class ReleasedPrograms
+{
+    /// <summary>It does not begin with <c>HYPERTOKEN_</c>, because the program takes such variables for its options.</summary>
+    public const string Variable = "RELEASED_PROGRAMS";
+
+    public static string Folder { get; } = Environment.GetEnvironmentVariable(Variable) ?? "";
+
+    /// <summary>The release that knows neither signatures nor packs.</summary>
+    public static string BeforeSignatures => Path.Combine(Folder, "77d5c31");
+
+    /// <summary>The release that signs and checks messages, but knows no packs.</summary>
+    public static string BeforePacks => Path.Combine(Folder, "bb3fb8d");
+}
+
+/// <summary>A test that is skipped unless the environment names the folder of the <see cref="ReleasedPrograms"/>.</summary>
+public sealed class ReleasedFactAttribute : FactAttribute
+{
+    public ReleasedFactAttribute()
+    {
+        if (ReleasedPrograms.Folder.Length == 0)
+            Skip = $"{ReleasedPrograms.Variable} is not set: see .ci/build-released";
+    }
+}
