@@ -61,7 +61,7 @@ internal static class Comparison
             var (other, own) = (results[0].Select(figures => figures[i]).ToArray(), results[1].Select(figures => figures[i]).ToArray());
             var ratios = other.Zip(own, (theirs, ours) => moreIsBetter ? ours / theirs : theirs / ours).ToArray();
             Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-                $"| {name} | {Median(other):#,0.##} | {Median(own):#,0.##} | {Median(ratios):0.00} | {ratios.Min():0.00} to {ratios.Max():0.00} |"));
+                $"| {name} | {Ratio.MedianOf(other):#,0.##} | {Ratio.MedianOf(own):#,0.##} | {Ratio.MedianOf(ratios):0.00} | {ratios.Min():0.00} to {ratios.Max():0.00} |"));
         }
     }
 
@@ -104,7 +104,7 @@ internal static class Comparison
         return [.. new[] { "deliveriesPerSecond", "cpuMicrosPerDelivery", "liveMiBAfter" }.Select(name => json.RootElement.GetProperty(name).GetDouble())];
     }
 
-    private static Process Start(string program, params string[] arguments)
+    public static Process Start(string program, params string[] arguments)
     {
         var start = new ProcessStartInfo("dotnet", [program, .. arguments])
         {
@@ -116,7 +116,7 @@ internal static class Comparison
         return Process.Start(start)!;
     }
 
-    private static async Task EndAsync(Process process)
+    public static async Task EndAsync(Process process)
     {
         await process.WaitForExitAsync();
         if (process.ExitCode != 0)
@@ -140,12 +140,6 @@ internal static class Comparison
             folder = folder.Parent ?? throw new DirectoryNotFoundException("Not run from a checkout of the repository.");
 
         return folder.FullName;
-    }
-
-    private static double Median(IEnumerable<double> values)
-    {
-        var sorted = values.Order().ToArray();
-        return (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;
     }
 
     private static int Fail(string message)

@@ -31,6 +31,8 @@ switch (args)
         return await CrowdedRun.RunAsync(args[1..]);
     case ["large", ..]:
         return await LargeRun.RunAsync(args[1..]);
+    case ["ratios", ..]:
+        return await MainRatios.RunAsync(args[1..]);
     case ["compare", ..]:
         return await Comparison.RunAsync(args[1..]);
     default:

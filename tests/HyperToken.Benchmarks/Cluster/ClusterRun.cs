@@ -6,10 +6,10 @@ namespace HyperToken.Benchmarks.Cluster;
 /// <summary>Publishes through Akka.NET's DistributedPubSub and through HyperToken's topics, in turns on the same nodes of one cluster.</summary>
 internal static class ClusterRun
 {
-    private const int SingleMessages = 200;
+    private const int SingleMessages = 500;
 
     /// <summary>The runtime goes on optimizing the code for some seconds.</summary>
-    private const int WarmUps = 3;
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(15);
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
@@ -27,60 +27,63 @@ internal static class ClusterRun
             | nodes | who publishes | on their way at once | DistributedPubSub | HyperToken | ratio | lowest to highest |
             | --: | --- | --: | --: | --: | --: | --: |
             """);
-        foreach (var size in options.Nodes)
-            await MeasureAsync(options, size);
+        await foreach (var (nodes, inFlight, ratio, _) in MeasureAsync(options))
+        {
+            Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
+                $"| {nodes} | {ratio.Name} | {inFlight} | {ratio.Theirs:#,0.##} | {ratio.Ours:#,0.##} | {ratio.Median:0.00} | {ratio.Each.Min():0.00} to {ratio.Each.Max():0.00} |"));
+        }
 
         return 0;
     }
 
-    private static async Task MeasureAsync(ClusterOptions options, int size)
+    public static async IAsyncEnumerable<Row> MeasureAsync(ClusterOptions options)
     {
-        var count = new DeliveryCount();
-        await using var nodes = await ClusterNodes.StartAsync(size, count);
-        foreach (var isHyperToken in (bool[])[false, true])
-            await GreetAsync(nodes, count, isHyperToken);
-
-        foreach (var inFlight in options.InFlight)
+        foreach (var size in options.Nodes)
         {
-            foreach (var publishers in (int[])[1, size])
+            var count = new DeliveryCount();
+            await using var nodes = await ClusterNodes.StartAsync(size, count);
+            foreach (var isHyperToken in (bool[])[false, true])
+                await GreetAsync(nodes, count, isHyperToken);
+
+            var loads = LoadsOf(options, size).ToList();
+            for (var (began, i) = (Stopwatch.GetTimestamp(), 0); Stopwatch.GetElapsedTime(began) < WarmUp; i++)
+                await CompareAsync(nodes, count, loads[i % loads.Count], rounds: 0);
+
+            foreach (var load in loads)
             {
-                var load = new Load(publishers, inFlight, Math.Max(SingleMessages, options.Deliveries / size), options.Bytes);
-                await CompareAsync(options, nodes, count, load);
+                foreach (var row in await CompareAsync(nodes, count, load, options.Rounds))
+                    yield return row;
             }
         }
-
-        await CompareAsync(options, nodes, count, new Load(Publishers: 1, InFlight: 1, SingleMessages, options.Bytes));
     }
 
-    /// <summary>Measures one load with both systems, round after round. The first ones warm up and do not count.</summary>
-    private static async Task CompareAsync(ClusterOptions options, ClusterNodes nodes, DeliveryCount count, Load load)
+    private static IEnumerable<Load> LoadsOf(ClusterOptions options, int size) => options.InFlight
+        .SelectMany(_ => (int[])[1, size], (inFlight, publishers) => new Load(publishers, inFlight, Math.Max(SingleMessages, options.Deliveries / size), options.Bytes))
+        .Append(new Load(Publishers: 1, InFlight: 1, SingleMessages, options.Bytes));
+
+    /// <summary>Measures one load with both systems, round after round, after one that does not count.</summary>
+    private static async Task<Row[]> CompareAsync(ClusterNodes nodes, DeliveryCount count, Load load, int rounds)
     {
-        var (theirs, ours) = (new List<Figures>(), new List<Figures>());
-        for (var round = 0; round < WarmUps + options.Rounds; round++)
-        {
-            theirs.Add(await PublishAsync(nodes, count, isHyperToken: false, load));
-            ours.Add(await PublishAsync(nodes, count, isHyperToken: true, load));
-        }
+        var results = new List<(Figures Theirs, Figures Ours)>();
+        for (var round = 0; round <= rounds; round++)
+            results.Add((await PublishAsync(nodes, count, isHyperToken: false, load), await PublishAsync(nodes, count, isHyperToken: true, load)));
 
-        theirs.RemoveRange(0, WarmUps);
-        ours.RemoveRange(0, WarmUps);
         if (load.InFlight == 1)
-        {
-            Print("ms to the last subscriber", figures => figures.Milliseconds);
-            Print("bytes that the publisher sends", figures => figures.SentBytes);
-        }
-        else
-        {
-            Print("deliveries a second", figures => figures.PerSecond);
-            Print("µs of processor time a delivery", figures => figures.Processor);
-        }
+            return [RowOf("ms to the last subscriber", figures => figures.Milliseconds), RowOf("bytes that the publisher sends", figures => figures.SentBytes, isMain: false)];
 
-        void Print(string what, Func<Figures, double> figure)
-        {
-            var ratios = ours.Zip(theirs, (our, their) => figure(our) / figure(their)).Order().ToList();
-            Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-                $"| {nodes.Count} | {(load.Publishers == 1 ? "one" : "all")}: {what} | {load.InFlight} | {Median(theirs.Select(figure)):#,0.#} | {Median(ours.Select(figure)):#,0.#} | {Median(ratios):0.00} | {ratios[0]:0.00} to {ratios[^1]:0.00} |"));
-        }
+        return
+        [
+            RowOf("deliveries a second", figures => figures.PerSecond, moreIsBetter: true),
+            RowOf("µs of processor time a delivery", figures => figures.Processor),
+            RowOf("bytes allocated a delivery", figures => figures.Allocated, isMain: false),
+            RowOf("µs of garbage collection a delivery", figures => figures.Paused, isMain: false),
+        ];
+
+        Row RowOf(string what, Func<Figures, double> figure, bool moreIsBetter = false, bool isMain = true) => new(
+            nodes.Count,
+            load.InFlight,
+            new Ratio($"{(load.Publishers == 1 ? "one" : "all")}: {what}", moreIsBetter, [.. results.Skip(1).Select(round => (figure(round.Theirs), figure(round.Ours)))]),
+            isMain);
     }
 
     /// <summary>Every node says hello until all hear it: subscriptions to DistributedPubSub take some seconds to spread.</summary>
@@ -101,6 +104,7 @@ internal static class ClusterRun
     private static async Task<Figures> PublishAsync(ClusterNodes nodes, DeliveryCount count, bool isHyperToken, Load load)
     {
         count.Begin(load.Messages, nodes.Count, load.InFlight);
+        var (allocated, paused) = (GC.GetTotalAllocatedBytes(), GC.GetTotalPauseDuration());
         var (began, processor, sent) = (Stopwatch.GetTimestamp(), Environment.CpuUsage.TotalTime, nodes.SentByFirst);
         for (var number = 0; number < load.Messages; number++)
         {
@@ -119,14 +123,13 @@ internal static class ClusterRun
             deliveries / time.TotalSeconds,
             (Environment.CpuUsage.TotalTime - processor).TotalMicroseconds / deliveries,
             time.TotalMilliseconds / load.Messages,
-            (double)(nodes.SentByFirst - sent) / load.Messages);
+            (double)(nodes.SentByFirst - sent) / load.Messages,
+            (GC.GetTotalAllocatedBytes() - allocated) / deliveries,
+            (GC.GetTotalPauseDuration() - paused).TotalMicroseconds / deliveries);
     }
 
-    private static double Median(IEnumerable<double> values)
-    {
-        var sorted = values.Order().ToArray();
-        return sorted[sorted.Length / 2];
-    }
+    /// <summary>A row of the table. <see cref="MainRatios"/> watches the main ones.</summary>
+    internal sealed record Row(int Nodes, int InFlight, Ratio Ratio, bool IsMain);
 
     /// <summary>What is published.</summary>
     private sealed record Load(int Publishers, int InFlight, int Messages, int Bytes);
@@ -136,5 +139,7 @@ internal static class ClusterRun
     /// <param name="Processor">Processor time a delivery, in µs.</param>
     /// <param name="Milliseconds">Time a message; with one on its way at once, until the last subscriber has it.</param>
     /// <param name="SentBytes">What the first node sent for each message.</param>
-    private sealed record Figures(double PerSecond, double Processor, double Milliseconds, double SentBytes);
+    /// <param name="Allocated">Bytes allocated a delivery.</param>
+    /// <param name="Paused">Pauses of the garbage collector a delivery, in µs.</param>
+    private sealed record Figures(double PerSecond, double Processor, double Milliseconds, double SentBytes, double Allocated, double Paused);
 }

@@ -29,12 +29,19 @@ internal static class SteadyRun
 
         // Twice, so that a disturbance shows.
         foreach (var signatures in new[] { "off", "on", "off", "on" })
-            await MeasureAsync(program, signatures, values[0], values[1], values[2]);
+        {
+            await foreach (var (speakers, micros, missing) in MeasureAsync(program, signatures, values[0], values[1], values[2]))
+            {
+                Console.WriteLine(string.Create(
+                    CultureInfo.InvariantCulture, $"| {speakers} of {values[0]} peers, {values[1]:N0} a second | {signatures} | {micros:0} µs | {missing} |"));
+            }
+        }
 
         return 0;
     }
 
-    private static async Task MeasureAsync(string program, string signatures, int count, int rate, int seconds)
+    public static async IAsyncEnumerable<(int Speakers, double Micros, long Missing)> MeasureAsync(
+        string program, string signatures, int count, int rate, int seconds)
     {
         var peers = new List<SteadyPeer>();
         try
@@ -47,8 +54,7 @@ internal static class SteadyRun
             foreach (var speakers in new[] { 1, count })
             {
                 var (micros, missing) = await SayAsync(peers, speakers, rate, seconds);
-                Console.WriteLine(string.Create(
-                    CultureInfo.InvariantCulture, $"| {speakers} of {count} peers, {rate:N0} a second | {signatures} | {micros:0} µs | {missing} |"));
+                yield return (speakers, micros, missing);
             }
         }
         finally
