@@ -21,7 +21,7 @@ namespace HyperToken;
 /// <summary>
 /// A running peer, as the application sees it. Any thread may call it. A call fails with <see cref="PeerUnavailableException"/> if the peer has
 /// stopped or crashes before it answers, and with <see cref="AskTimeoutException"/> if it does not answer within <c>hypertoken.ask-timeout</c>. The time
-/// that a message may take does not count.
+/// that a message may take does not count, and broadcasts have their own limit, <c>hypertoken.publish.max-wait</c>.
 /// </summary>
 /// <remarks>The peer leaves its network by itself when its actor system shuts down: see <see cref="HyperTokenExtension"/>.</remarks>
 public sealed class HyperTokenPeer : IAsyncDisposable

@@ -18,7 +18,10 @@ internal sealed class RemoteChannel : IByteChannel
 
     private const int MaxSegments = 1024;
 
-    /// <summary>When to tell the other side what was read. Each such message costs as much as a segment.</summary>
+    /// <summary>
+    /// When to tell the other side what was read. Each such message costs as much as a segment. With one more segment this must not
+    /// exceed half of what may be under way, or the sender would wait for ever.
+    /// </summary>
     private const int TellAfterBytes = 3 * SegmentBytes;
 
     private const int TellAfterSegments = MaxSegments / 4;

@@ -83,7 +83,7 @@ internal sealed class InProcessLink : ILink
         {
             if (LinkLoad.Exceeds(QueuedFrames, QueuedBytes, frame.Length, _limits.QueueFrames, _limits.QueueBytes))
             {
-                Interlocked.Increment(ref _dropped);
+                Interlocked.Add(ref _dropped, frame.Envelope?.Count ?? 1);
                 _near.Observer.ReportLost(frame);
                 return true;
             }

@@ -212,7 +212,7 @@ internal sealed class LinkQueue
 
     private void Count(in EncodedFrame dropped)
     {
-        _dropped++;
+        _dropped += dropped.Envelope?.Count ?? 1;
         _onDropped(dropped);
     }
 

@@ -100,6 +100,11 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         {
             case (LinkQueue.Offer.Wake or LinkQueue.Offer.Queued) and var offer when _ackDelay is not null && frame.Decoded is AckFrame { MayWait: true }:
                 _ackDelay.Queued(isFirst: offer == LinkQueue.Offer.Wake, now);
+
+                // Another thread may have added a frame before the delay began.
+                if (offer == LinkQueue.Offer.Wake && _queue.Frames > 1)
+                    _ackDelay.Release();
+
                 return true;
             case LinkQueue.Offer.Wake:
                 WakeWriter();
@@ -180,6 +185,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
             if (_queue.Complete(reason))
                 WakeWriter();
 
+            _ackDelay?.Release();
             ReportRoom();
         }
 

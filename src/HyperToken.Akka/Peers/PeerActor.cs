@@ -77,7 +77,10 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     public void Send(Contact to, Frame frame)
     {
         if (frame is BroadcastFrame payload)
+        {
             _blueprint.Observer?.ReportSent(payload);
+            _publisher.NoteFailover(to, payload);
+        }
 
         _links.Send(to, frame, _now);
     }

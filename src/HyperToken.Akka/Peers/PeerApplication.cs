@@ -165,7 +165,7 @@ internal sealed class PeerApplication
         switch (request)
         {
             case PeerRequests.SendPack:
-                _peer.SendPack(now, output);
+                _publisher.SendAtOnce(now);
                 return true;
             case PeerRequests.Send send:
                 _sends[_peer.Send(send.Target, send.Type, send.Payload, now, output, send.ClientId)] = caller;
@@ -198,7 +198,7 @@ internal sealed class PeerApplication
                 caller.Tell(PeerRequests.Done.Instance);
                 return true;
             case PeerRequests.Recall:
-                caller.Tell(new PeerRequests.RecentBroadcasts(_memory.Messages.Recent()));
+                caller.Tell(new PeerRequests.RecentBroadcasts(_memory.Messages.RecentInPacks()));
                 return true;
             case PeerRequests.AwaitStart:
                 caller.Tell(PeerRequests.Done.Instance);

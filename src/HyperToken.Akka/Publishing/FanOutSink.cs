@@ -12,9 +12,9 @@ namespace HyperToken.Publishing;
 /// the pace of its slowest reader. Here a slow link overflows its own bounded queue, and its peer fetches the rest by repair.
 /// </summary>
 /// <param name="clock">The peer's clock.</param>
-/// <param name="onFull">Called when demand ends because the links are full.</param>
+/// <param name="onFull">Called when demand ends because the links are full, with a way to name further links of that pack.</param>
 /// <param name="onClosed">Called with each frame whose link has closed since the core chose it.</param>
-internal sealed class FanOutSink(PeerClock clock, Action onFull, Action<Contact, Frame> onClosed) : GraphStage<SinkShape<OutgoingPack>>
+internal sealed class FanOutSink(PeerClock clock, Action<Action<ILink>> onFull, Action<Contact, Frame> onClosed) : GraphStage<SinkShape<OutgoingPack>>
 {
     public override SinkShape<OutgoingPack> Shape { get; } = new(new Inlet<OutgoingPack>("FanOut.in"));
 
@@ -24,12 +24,12 @@ internal sealed class FanOutSink(PeerClock clock, Action onFull, Action<Contact,
     {
         private readonly Inlet<OutgoingPack> _in;
         private readonly PeerClock _clock;
-        private readonly Action _onFull;
+        private readonly Action<Action<ILink>> _onFull;
         private readonly Action<Contact, Frame> _onClosed;
         private readonly List<ILink> _links = [];
         private Action _onRoom = null!;
 
-        public Logic(SinkShape<OutgoingPack> shape, PeerClock clock, Action onFull, Action<Contact, Frame> onClosed)
+        public Logic(SinkShape<OutgoingPack> shape, PeerClock clock, Action<Action<ILink>> onFull, Action<Contact, Frame> onClosed)
             : base(shape)
         {
             (_in, _clock, _onFull, _onClosed) = (shape.Inlet, clock, onFull, onClosed);
@@ -55,7 +55,16 @@ internal sealed class FanOutSink(PeerClock clock, Action onFull, Action<Contact,
 
             pack.Succeed();
             if (!PullIfRoom())
-                _onFull();
+                _onFull(GetAsyncCallback<ILink>(AddLink));
+        }
+
+        private void AddLink(ILink link)
+        {
+            if (HasBeenPulled(_in) || _links.Contains(link))
+                return;
+
+            _links.Add(link);
+            PullIfRoom();
         }
 
         private bool PullIfRoom()

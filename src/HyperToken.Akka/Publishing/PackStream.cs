@@ -4,6 +4,7 @@ using Akka.Streams;
 using Akka.Streams.Dsl;
 using Akka.Streams.Stage;
 using HyperToken.Configuration;
+using HyperToken.Links;
 using HyperToken.Peers;
 
 namespace HyperToken.Publishing;
@@ -23,7 +24,7 @@ internal sealed class PackStream
         _peer = peer;
         _switch = Source.FromGraph(new DemandSource(this))
             .ViaMaterialized(KillSwitches.Single<OutgoingPack>(), Keep.Right)
-            .To(new FanOutSink(clock, () => Tell(new LinksFull(this)), (to, frame) => Tell(new PeerActor.SendAgain(to, frame))))
+            .To(new FanOutSink(clock, add => Tell(new LinksFull(this, add)), (to, frame) => Tell(new PeerActor.SendAgain(to, frame))))
             .WithAttributes(ActorAttributes.CreateDispatcher(HyperTokenSettings.Dispatcher))
             .Run(materializer);
     }
@@ -39,7 +40,7 @@ internal sealed class PackStream
     internal sealed record Demand(PackStream From, Action<OutgoingPack> Push) : Notice(From);
 
     /// <summary>The links have taken the last pack, and most of them are full now.</summary>
-    internal sealed record LinksFull(PackStream From) : Notice(From);
+    internal sealed record LinksFull(PackStream From, Action<ILink> AddLink) : Notice(From);
 
     /// <summary>The stream has ended. The cause is null if its materializer has shut down.</summary>
     internal sealed record Ended(PackStream From, Exception? Cause) : Notice(From);

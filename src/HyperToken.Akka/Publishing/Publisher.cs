@@ -74,12 +74,28 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
         _isHeldBack = isHeldBack;
     }
 
+    /// <summary>Gives the links what has its number, without waiting for the stream. If that sends its pack too, receivers drop the copy.</summary>
+    public void SendAtOnce(Instant now)
+    {
+        if (_lastNotice is null)
+            _pack.Copies.ForEach(copy => output.Send(copy.Link.Remote, copy.Frame));
+
+        peer.SendPack(now, output);
+    }
+
+    /// <summary>Lets the stream count a link over which its last pack is sent again. A leaf would otherwise wait for a frozen supernode.</summary>
+    public void NoteFailover(Contact to, BroadcastFrame frame)
+    {
+        if (_lastNotice is PackStream.LinksFull full && _pack.Copies[^1].Frame.Envelope == frame.Envelope && links.Find(to.Id) is { } link)
+            full.AddLink(link);
+    }
+
     /// <summary>Ends the stream, and tells the callers whose answer cannot come any more. The queue stays as it is.</summary>
     public void Stop(Exception cause)
     {
         _stream?.Stop();
         (_stream, _lastNotice) = (null, null);
-        _pack.Fail(cause);
+        _pack.Fail(new PeerUnavailableException($"The message may or may not arrive. {cause.Message}", cause.InnerException));
         foreach (var publication in _acknowledged.Values)
             publication.Fail(cause);
 
@@ -197,9 +213,14 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
         if (MessageTraces.AreWanted)
             MessageTraces.Published(message.Id, message.Type, peer.Self.Id.ShortId);
 
-        if (publication.Progress is { } progress && peer.IsSending(message.Id))
+        if (publication.Progress is not { } progress)
+            return;
+
+        // This caller is promised that the links have the message.
+        peer.SendPack(now, this);
+        if (peer.IsSending(message.Id))
             _progress.Add(message.Id, progress);
         else
-            publication.Progress?.Add(new BroadcastProgress(message.Payload.Length, message.Payload.Length));
+            progress.Add(new BroadcastProgress(message.Payload.Length, message.Payload.Length));
     }
 }

@@ -4,7 +4,6 @@ using Akka.Actor;
 using Akka.Dispatch.SysMsg;
 using Akka.Event;
 using HyperToken.Overlay;
-using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Topics;
 using HyperToken.Peers;
 
@@ -161,7 +160,7 @@ internal sealed class TopicActor : UntypedActor, IWithTimers
         if (_subscriptions.Late.Count == 0)
             return;
 
-        var broadcasts = recent.Envelopes.Select(envelope => envelope.TryOpen(out var body) ? body : null).OfType<EnvelopeBody>().ToArray();
+        var broadcasts = recent.Envelopes.SelectMany(envelope => envelope.OpenAll()).ToArray();
         foreach (var late in _subscriptions.Late)
         {
             foreach (var message in _inbox.Replay(broadcasts, withWaiting: late.Delivery == TopicDelivery.AtOnce).Where(message => message.Topic == late.Topic))

@@ -90,7 +90,8 @@ public sealed partial class BroadcastRouter
         var (header, envelope) = frame;
 
         // A pack has the id of its last message, which may have come alone before.
-        if (_memory.Find(header.Id) is { } known && (!envelope.IsPack || known.Count > 1))
+        var known = _memory.Find(header.Id);
+        if (known is not null && (!envelope.IsPack || known.Count > 1))
             return AnswerDuplicate(from, header, known, envelope.IsPack ? known.Count : 1, turn);
 
         if (!envelope.TryOpenAll(out var messages)
@@ -104,7 +105,7 @@ public sealed partial class BroadcastRouter
             return RefuseUnproven(from, envelope, messages, verdict, turn);
 
         var isTooLong = IsAnyTooLong(messages);
-        if (messages.Length > 1 && (isTooLong || _memory.HasPartOf(envelope)))
+        if (messages.Length > 1 && (isTooLong || known is not null || _memory.HasPartOf(envelope)))
             return ReceiveUnpacked(from, frame, isLinkTrusted, turn);
         if (isTooLong)
             return RefuseTooLong(from, frame, messages[0], turn);
@@ -261,9 +262,10 @@ public sealed partial class BroadcastRouter
     private ReceiveOutcome ReceiveUnpacked(Contact from, BroadcastFrame pack, bool isLinkTrusted, in TreeTurn turn)
     {
         var outcome = ReceiveOutcome.Duplicate;
+        var silent = turn with { Output = new WithoutAcks(turn.Output) };
         foreach (var single in Pack.Unpack(pack))
         {
-            var next = ReceivePayload(from, single, isLinkTrusted, turn);
+            var next = ReceivePayload(from, single, isLinkTrusted, single.Header.Id == pack.Header.Id ? turn : silent);
             if (outcome != ReceiveOutcome.Malformed && next is not (ReceiveOutcome.Duplicate or ReceiveOutcome.Refused))
                 outcome = next;
         }
@@ -426,6 +428,20 @@ public sealed partial class BroadcastRouter
         BroadcastPlan.Epidemic => _epidemic,
         _ => null,
     };
+
+    /// <summary>The sender of a pack expects one acknowledgement, and one for each message could overflow the link.</summary>
+    private sealed class WithoutAcks(IPeerOutput output) : IPeerOutput
+    {
+        public void Send(Contact to, Frame frame)
+        {
+            if (frame is not AckFrame)
+                output.Send(to, frame);
+        }
+
+        public void Signal(PeerSignal signal) => output.Signal(signal);
+
+        public void Deliver(EnvelopeBody body, int hops) => output.Deliver(body, hops);
+    }
 }
 
 /// <summary>The result of receiving a broadcast frame.</summary>

@@ -48,7 +48,7 @@ public sealed class Envelope
     public ulong Sequence => Names.Sequence;
 
     /// <summary>Whether the envelope claims to hold a pack. This decodes nothing.</summary>
-    internal bool IsPack => PackCodec.BeginsPack(Bytes.Span);
+    internal bool IsPack => PackCodec.LooksLikePack(Bytes.Span);
 
     /// <summary>The number of messages in a valid envelope.</summary>
     internal int Count => _names?.Count ?? (IsPack ? Names.Count : 1);

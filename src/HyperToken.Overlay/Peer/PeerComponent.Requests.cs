@@ -100,6 +100,9 @@ public sealed partial class PeerComponent
     public MessageId Send(in PeerId target, string type, ReadOnlyMemory<byte> payload, Instant now, IPeerOutput output, string? clientId = null)
     {
         var body = _messages.Compose(type, payload, target, now, clientId);
+
+        // The receiver should get earlier broadcasts first, as far as their ways allow.
+        SendPack(now, output);
         _messagesDue = null;
         _sender ??= new ChunkSender(_settings.Broadcast, _routes, _records);
         _sender.Send(body, _neighbours, now, SignedOnly(output));

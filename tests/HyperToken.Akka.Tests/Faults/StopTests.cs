@@ -52,6 +52,18 @@ public sealed class StopTests : FaultTestKit
     }
 
     [Fact]
+    public async Task A_peer_that_is_disposed_should_have_given_its_links_every_message_with_a_receipt()
+    {
+        const int Messages = 100;
+        var peers = await StartNetworkAsync(2);
+        for (var i = 0; i < Messages; i++)
+            await peers[1].BroadcastAsync("line", new byte[1]);
+
+        await peers[1].DisposeAsync();
+        Assert.Equal(Messages, (await peers[0].InspectAsync()).Counters.Delivered);
+    }
+
+    [Fact]
     public async Task A_message_that_comes_while_the_peer_leaves_should_be_refused()
     {
         var peers = await StartNetworkAsync(3);

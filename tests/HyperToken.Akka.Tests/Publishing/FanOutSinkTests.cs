@@ -17,7 +17,7 @@ public sealed class FanOutSinkTests : LiveTestKit
     private readonly TestPublisher.Probe<OutgoingPack> _packs;
 
     public FanOutSinkTests() => _packs = this.SourceProbe<OutgoingPack>()
-        .To(new FanOutSink(new PeerClock(), () => TestActor.Tell("full"), (to, _) => TestActor.Tell(to)))
+        .To(new FanOutSink(new PeerClock(), addLink => TestActor.Tell(addLink), (to, _) => TestActor.Tell(to)))
         .WithAttributes(Attributes.CreateInputBuffer(1, 1))
         .Run(Sys.Materializer());
 
@@ -26,7 +26,7 @@ public sealed class FanOutSinkTests : LiveTestKit
     {
         _links[0].IsFull = _links[1].IsFull = true;
         await _packs.SendNextAsync(NewPack());
-        await ExpectMsgAsync("full");
+        await ExpectMsgAsync<Action<ILink>>();
 
         // This one stays in the buffer between the probe and the sink.
         await _packs.SendNextAsync(NewPack());
@@ -36,6 +36,17 @@ public sealed class FanOutSinkTests : LiveTestKit
 
         _links[1].IsFull = false;
         Assert.Equal(1, await _packs.ExpectRequestAsync());
+    }
+
+    [Fact]
+    public async Task Demand_should_return_when_the_pack_has_found_another_link()
+    {
+        _links[0].IsFull = _links[1].IsFull = true;
+        await _packs.SendNextAsync(NewPack());
+        await _packs.SendNextAsync(NewPack());
+        (await ExpectMsgAsync<Action<ILink>>())(new FakeLink(3));
+
+        await AwaitAssertAsync(() => Assert.Equal(2, _links[2].Packs.Count), Patience);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using HyperToken.Overlay.Broadcast.Chunks;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Wire;
@@ -20,6 +21,9 @@ internal static class Pack
 
     /// <summary>Longer messages travel alone, so that short ones can pass them on a link.</summary>
     private const int MaxMessageBytes = 8 << 10;
+
+    /// <summary>A supernode may unpack the same pack for hundreds of leaves. The result is kept until the next garbage collection.</summary>
+    private static readonly ConditionalWeakTable<Envelope, WeakReference<(MessageId Id, byte[] Bytes)[]>> Unpacked = [];
 
     /// <summary>Whether a message is short enough to share an envelope.</summary>
     public static bool Takes(ReadOnlyMemory<byte> payload, string? clientId) => payload.Length + (clientId?.Length ?? 0) <= MaxMessageBytes;
@@ -43,18 +47,20 @@ internal static class Pack
     /// <summary>Returns a frame for each message of a pack, with the origin's signature. Any other frame comes back as it is.</summary>
     public static BroadcastFrame[] Unpack(BroadcastFrame frame)
     {
-        if (!frame.Envelope.TryOpenAll(out var messages) || messages.Length == 1)
+        if (frame.Envelope.Count == 1)
             return [frame];
 
-        var tree = messages[0].Proof is null ? null : TreeOf(messages);
-        var frames = new BroadcastFrame[messages.Length];
-        for (var i = 0; i < frames.Length; i++)
-        {
-            var proof = tree is null ? null : messages[i].Proof! with { Index = i, Count = frames.Length, Path = tree.PathOf(i) };
-            var envelope = Envelope.FromWire(EnvelopeCodec.Wrap(EnvelopeCodec.EncodeBody(messages[i]), proof));
-            frames[i] = new BroadcastFrame(frame.Header with { Id = messages[i].Id }, envelope);
-        }
+        if (!Unpacked.TryGetValue(frame.Envelope, out var cached) || !cached.TryGetTarget(out var singles))
+            Unpacked.AddOrUpdate(frame.Envelope, new(singles = SinglesOf(frame.Envelope.OpenAll())));
 
-        return frames;
+        return Array.ConvertAll(singles, single => new BroadcastFrame(frame.Header with { Id = single.Id }, Envelope.FromWire(single.Bytes)));
+    }
+
+    private static (MessageId Id, byte[] Bytes)[] SinglesOf(EnvelopeBody[] messages)
+    {
+        var tree = messages[0].Proof is null ? null : TreeOf(messages);
+        return [.. messages.Select((message, i) => (message.Id, EnvelopeCodec.Wrap(EnvelopeCodec.EncodeBody(message), ProofOf(i))))];
+
+        MessageProof? ProofOf(int i) => tree is null ? null : messages[i].Proof! with { Index = i, Count = messages.Length, Path = tree.PathOf(i) };
     }
 }

@@ -18,8 +18,8 @@ internal static class PackCodec
     /// <summary>A longer envelope could hold a message that, once unpacked, no longer fits into a frame.</summary>
     private const int MaxEnvelopeBytes = 32 << 10;
 
-    /// <summary>Whether an envelope begins like that of a pack.</summary>
-    public static bool BeginsPack(ReadOnlySpan<byte> envelope) => envelope is [PackTag, ..];
+    /// <summary>Whether an envelope has the first byte and the length of a pack.</summary>
+    public static bool LooksLikePack(ReadOnlySpan<byte> envelope) => envelope is [PackTag, ..] and { Length: <= MaxEnvelopeBytes };
 
     /// <summary>The number of bytes that a message adds to a pack.</summary>
     /// <param name="message">The message.</param>
@@ -50,8 +50,7 @@ internal static class PackCodec
         messages = null;
 
         // An envelope with a body is a single message, whatever else it holds: older peers forward it as one.
-        if (!BeginsPack(envelope.Span)
-            || envelope.Length > MaxEnvelopeBytes
+        if (!LooksLikePack(envelope.Span)
             || !ProtobufReader.TryReadField(ref envelope, out _, out _, out var pack)
             || !EnvelopeCodec.TrySplit(envelope, out var body, out var proof)
             || !body.IsEmpty

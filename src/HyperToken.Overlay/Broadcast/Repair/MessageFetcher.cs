@@ -17,6 +17,9 @@ internal sealed class MessageFetcher
     /// <summary>The length of the messages to request at once. The sender's link would drop more.</summary>
     private const int BatchBytes = 1 << 20;
 
+    /// <summary>With default settings, a peer that knows no packs still sends most of such a request within a second.</summary>
+    private const int MaxPackFactor = 8;
+
     /// <summary>The age from which messages are requested even from distrusted contacts. By then, others should have sent them.</summary>
     private static readonly TimeSpan LastResort = TimeSpan.FromSeconds(3);
 
@@ -43,7 +46,10 @@ internal sealed class MessageFetcher
     /// <summary>The number of messages to request at once, if they are about as long as those that this peer has.</summary>
     private int BatchSize => _memory.Count == 0
         ? _settings.MaxFetchMessages
-        : (int)Math.Clamp((long)BatchBytes * _memory.Count / _memory.Bytes, 1, _settings.MaxFetchMessages);
+        : (int)Math.Clamp((long)BatchBytes * _memory.Count / _memory.Bytes, 1, (long)_settings.MaxFetchMessages * PackFactor);
+
+    /// <summary>Messages in packs cost their sender less, and leave its window sooner, so more of them are requested at once.</summary>
+    private int PackFactor => Math.Min(MaxPackFactor, _memory.Count / _memory.Window.Count);
 
     /// <summary>Fetches the messages that a digest lists and this peer lacks. The digest is kept until all of them have arrived.</summary>
     public void Receive(Contact from, DigestFrame digest, Instant now, IPeerOutput output)
@@ -80,7 +86,11 @@ internal sealed class MessageFetcher
     /// <summary>Requests the next messages while the last ones are still arriving, to save a round trip per batch.</summary>
     public void Arrived(Instant now, IPeerOutput output)
     {
-        if (_pages is not null && (_memory.Asked.Count == 0 || _memory.Asked.Count == BatchSize / 4))
+        if (_pages is null)
+            return;
+
+        var (open, few) = (_memory.Asked.Count, BatchSize / 4);
+        if (open == 0 || (open <= few && _memory.Count > 0 && open + _memory.Window[^1].Count > few))
             FetchMore(now, output);
     }
 

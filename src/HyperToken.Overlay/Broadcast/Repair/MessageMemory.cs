@@ -107,16 +107,25 @@ public sealed class MessageMemory
     /// Returns copies of the kept messages, in the order in which they arrived. Large ones are put together. Another thread may
     /// read them.
     /// </summary>
-    public IReadOnlyList<Envelope> Recent()
+    public IReadOnlyList<Envelope> Recent() =>
+    [
+        .. RecentInPacks().SelectMany(envelope =>
+            envelope.IsPack ? envelope.OpenAll().Select(message => Envelope.Seal(message with { Proof = null })) : [envelope]),
+    ];
+
+    /// <summary>The same without decoding packs. They can hold millions of short messages, so it returns only the newest.</summary>
+    internal List<Envelope> RecentInPacks()
     {
-        var recent = new List<Envelope>(Count);
+        var first = 0;
+        for (var left = Count; left > _settings.MaxMessages; first++)
+            left -= _window[first].Count;
+
+        var recent = new List<Envelope>(_window.Count - first);
         var large = new Dictionary<(StreamId, ulong), PartialMessage>();
-        for (var i = 0; i < _window.Count; i++)
+        for (var i = first; i < _window.Count; i++)
         {
             var envelope = Envelope.FromWire(_window[i].Envelope.Bytes);
-            if (_window[i].Count > 1)
-                recent.AddRange(envelope.OpenAll().Select(message => Envelope.Seal(message with { Proof = null })));
-            else if (_window[i].Form is MessageForm.Whole or MessageForm.Unchecked)
+            if (_window[i].Form is MessageForm.Whole or MessageForm.Unchecked)
                 recent.Add(envelope);
             else if (_window[i].Form == MessageForm.Chunk && envelope.TryOpen(out var chunk) && TryJoin(large, chunk) is { } whole)
                 recent.Add(Envelope.Seal(whole));
@@ -170,6 +179,12 @@ public sealed class MessageMemory
     /// <summary>Whether some messages of a pack are missing and others are not, as when a peer that knows no packs has sent a few of them.</summary>
     internal bool HasPartOf(Envelope pack) =>
         TryNextMissing(pack.Stream, pack.Range.First, pack.Range.Last, onlyLater: false, out var missing) && missing != pack.Range;
+
+    /// <summary>Whether a message is the last of a pack, whose id it shares, and has come without all the others.</summary>
+    internal bool LacksRestOfPack(HeldMessage held) =>
+        EnvelopeCodec.TrySplit(held.Envelope.Bytes, out _, out var proof)
+        && proof is { Index: > 0 } && proof.Index == proof.Count - 1 && (ulong)proof.Index < held.Sequence
+        && TryNextMissing(held.Stream, held.Sequence - (ulong)proof.Index, held.Sequence, onlyLater: false, out _);
 
     /// <summary>Keeps new messages of this peer. Their stream gets a place even if those of others have taken all.</summary>
     internal HeldMessage HoldOwn(Envelope envelope, ReadOnlySpan<EnvelopeBody> messages, Instant now)
@@ -318,7 +333,7 @@ public sealed class MessageMemory
         Bytes += message.Envelope.Length;
         message.Envelope.DropContent();
         var max = _window.Count > MaxInFlood && message.ReceivedAt - _window[^MaxInFlood].ReceivedAt < FloodSpan ? MaxInFlood : _settings.MaxMessages;
-        while (_window.Count > 1 && (_window.Count > max || Count > _settings.MaxMessages || Bytes > _settings.MaxBytes))
+        while (_window.Count > 1 && (_window.Count > Math.Min(max, _settings.MaxMessages) || Bytes > _settings.MaxBytes))
         {
             _forgottenUntil = _window[0].ReceivedAt;
             Counters.ForgottenEarly += _window[0].Count;

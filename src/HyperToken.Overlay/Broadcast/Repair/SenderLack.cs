@@ -138,7 +138,7 @@ internal sealed class SenderLack
 
         for (var i = places.First; i < places.End; i++)
         {
-            if (AscendingRanges.Overlap(streams[i].Ranges, message.Envelope.Range))
+            if (AscendingRanges.Cover(streams[i].Ranges, message.Envelope.Range))
                 return true;
         }
 
@@ -192,18 +192,25 @@ internal sealed class AnsweredLacks(TimeSpan interval)
 internal static class AscendingRanges
 {
     /// <summary>Whether one of the ascending ranges contains any of these numbers.</summary>
-    public static bool Overlap(IReadOnlyList<SequenceRange> ranges, SequenceRange numbers)
+    public static bool Overlap(IReadOnlyList<SequenceRange> ranges, SequenceRange numbers) =>
+        FirstReaching(ranges, numbers.First)?.First <= numbers.Last;
+
+    /// <summary>Whether one of the ascending ranges contains all of these numbers.</summary>
+    public static bool Cover(IReadOnlyList<SequenceRange> ranges, SequenceRange numbers) =>
+        FirstReaching(ranges, numbers.Last)?.First <= numbers.First;
+
+    private static SequenceRange? FirstReaching(IReadOnlyList<SequenceRange> ranges, ulong sequence)
     {
         var (low, high) = (0, ranges.Count);
         while (low < high)
         {
             var middle = (low + high) / 2;
-            if (ranges[middle].Last < numbers.First)
+            if (ranges[middle].Last < sequence)
                 low = middle + 1;
             else
                 high = middle;
         }
 
-        return low < ranges.Count && ranges[low].First <= numbers.Last;
+        return low < ranges.Count ? ranges[low] : null;
     }
 }

@@ -150,7 +150,8 @@ internal sealed class TreeBroadcasts
     /// <summary>Answers an offer.</summary>
     public void Receive(Contact from, OfferFrame offer, in TreeTurn turn)
     {
-        if (_memory.Find(offer.Id) is not { } held)
+        // Without the second condition, a delegate that forwards only the last message of each pack would pass every check.
+        if (_memory.Find(offer.Id) is not { } held || _memory.LacksRestOfPack(held))
         {
             Reply(from, new WantFrame(offer.Id), turn);
             return;

@@ -43,7 +43,7 @@ public sealed class ReceivedPackTests : IDisposable
 
         strict.Host.Sent.Clear();
         strict.Peer.Receive(_alice.Contact, _pack, Now);
-        Assert.Contains(strict.Host.TakeSent<AckFrame>(), ack => ack.Frame.Id == _pack.Header.Id);
+        Assert.Equal(_pack.Header.Id, Assert.Single(strict.Host.TakeSent<AckFrame>()).Frame.Id);
         Assert.All([.. singles, _pack], again => Assert.Equal(FrameVerdict.DuplicatePayload, strict.Peer.Receive(_carol.Contact, again, Now)));
         Assert.Equal(Enumerable.Range(0, Messages), strict.Host.Delivered.Select(delivered => delivered.Body.Payload.Length).Order());
         Assert.Equal(1, strict.Counters.SignatureChecks);
@@ -106,6 +106,21 @@ public sealed class ReceivedPackTests : IDisposable
         _bob.Peer.Receive(_carol.Contact, new FetchFrame([new StreamRanges(_pack.Envelope.Stream, 0, [new SequenceRange(4, 5)])]), Now);
 
         AssertPassedOnUnless(isForged);
+    }
+
+    [Theory]
+    [InlineData(0, typeof(HaveFrame))]
+    [InlineData(1, typeof(WantFrame))]
+    [InlineData(Messages - 1, typeof(WantFrame))]
+    public void An_offer_of_a_pack_should_show_that_a_delegate_has_held_back_some_of_its_messages(int heldBack, Type answer)
+    {
+        foreach (var single in Pack.Unpack(_pack).Skip(heldBack))
+            _bob.Peer.Receive(_carol.Contact, single, Now);
+
+        _bob.Host.Sent.Clear();
+        _bob.Peer.Receive(_alice.Contact, new OfferFrame(_pack.Header.Id, Height: 0), Now);
+
+        Assert.IsType(answer, _bob.Host.Sent[0].Frame);
     }
 
     private void AssertPassedOnUnless(bool isForged)
