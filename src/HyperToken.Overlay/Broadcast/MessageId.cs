@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Security.Cryptography;
 using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Overlay.Broadcast;
@@ -22,8 +21,8 @@ public readonly record struct MessageId(ulong High, ulong Low)
         origin.Write(input);
         BinaryPrimitives.WriteUInt64BigEndian(input[PeerId.Size..], incarnation);
         BinaryPrimitives.WriteUInt64BigEndian(input[(PeerId.Size + 8)..], sequence);
-        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
-        SHA256.HashData(input, hash);
+        Span<byte> hash = stackalloc byte[Size];
+        ShortHash.Compute(input, hash);
         return Read(hash);
     }
 

@@ -28,7 +28,10 @@ internal sealed class WebSocketChannel : IByteChannel
     {
         _socket = socket;
         RemoteName = remoteName;
-        var options = new PipeOptions(pauseWriterThreshold: bytes, resumeWriterThreshold: bytes / 2, useSynchronizationContext: false);
+
+        // Either reader only hands bytes on, which takes less time than waking another thread.
+        var options = new PipeOptions(
+            readerScheduler: PipeScheduler.Inline, pauseWriterThreshold: bytes, resumeWriterThreshold: bytes / 2, useSynchronizationContext: false);
         (_in, _out) = (new Pipe(options), new Pipe(options));
         Ended = RunAsync();
     }

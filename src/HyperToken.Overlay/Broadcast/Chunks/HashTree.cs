@@ -8,7 +8,7 @@ namespace HyperToken.Overlay.Broadcast.Chunks;
 /// </summary>
 internal sealed class HashTree
 {
-    public const int HashBytes = 16;
+    public const int HashBytes = ShortHash.Size;
 
     // The hashes of each level in order. The first level has one for each chunk, the last has only the root.
     private readonly List<byte[]> _levels = [];
@@ -72,7 +72,7 @@ internal sealed class HashTree
 
             hash.CopyTo(pair[((index & 1) * HashBytes)..]);
             path[..HashBytes].CopyTo(pair[(((index & 1) ^ 1) * HashBytes)..]);
-            HashPair(pair, hash);
+            ShortHash.Compute(pair, hash);
             path = path[HashBytes..];
         }
 
@@ -94,7 +94,7 @@ internal sealed class HashTree
             if (at + HashBytes == level.Length)
                 level.AsSpan(at).CopyTo(above.AsSpan(at / 2));
             else
-                HashPair(level.AsSpan(at, 2 * HashBytes), above.AsSpan(at / 2));
+                ShortHash.Compute(level.AsSpan(at, 2 * HashBytes), above.AsSpan(at / 2));
         }
 
         return above;
@@ -106,13 +106,6 @@ internal sealed class HashTree
         Span<byte> full = stackalloc byte[SHA256.HashSizeInBytes + 1];
         SHA256.HashData(chunk, full);
         full[^1] = 1;
-        HashPair(full, hash);
-    }
-
-    private static void HashPair(ReadOnlySpan<byte> pair, Span<byte> hash)
-    {
-        Span<byte> full = stackalloc byte[SHA256.HashSizeInBytes];
-        SHA256.HashData(pair, full);
-        full[..HashBytes].CopyTo(hash);
+        ShortHash.Compute(full, hash);
     }
 }

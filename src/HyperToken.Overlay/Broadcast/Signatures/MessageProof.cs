@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Security.Cryptography;
 using System.Text;
 using HyperToken.Overlay.Broadcast.Chunks;
 using HyperToken.Overlay.Identity;
@@ -45,12 +44,8 @@ internal sealed record MessageProof(
     /// <param name="body">The message.</param>
     /// <param name="encoded">The message as its origin encoded it.</param>
     /// <param name="hash">Receives the hash.</param>
-    public static void HashOf(EnvelopeBody body, ReadOnlySpan<byte> encoded, Span<byte> hash)
-    {
-        Span<byte> full = stackalloc byte[SHA256.HashSizeInBytes];
-        SHA256.HashData(body.Chunk is { } chunk ? BytesOfAll(body, chunk) : encoded, full);
-        full[..HashTree.HashBytes].CopyTo(hash);
-    }
+    public static void HashOf(EnvelopeBody body, ReadOnlySpan<byte> encoded, Span<byte> hash) =>
+        ShortHash.Compute(body.Chunk is { } chunk ? BytesOfAll(body, chunk) : encoded, hash);
 
     /// <summary>
     /// Returns what all chunks of a large message have in common, so that one signature covers them: domain, origin (32 bytes),
