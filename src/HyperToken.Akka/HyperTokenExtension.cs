@@ -6,6 +6,7 @@ using Akka.Streams;
 using HyperToken.Configuration;
 using HyperToken.Links;
 using HyperToken.Links.Sockets;
+using HyperToken.Overlay.Broadcast.Packs;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
@@ -113,7 +114,10 @@ public sealed class HyperTokenExtension : IExtension
             ? new Contact(options.Id ?? NewId())
             : Contact.Sign(
                 keys, address ?? Contact.NoAddress, address is null ? ContactMode.Leaf : ContactMode.Server, AbilitiesOf(settings), PeerMemory.NextByClock);
-        settings = settings with { Peer = settings.Peer.For(contact) with { DelaysAcks = options.DelaysAcks } };
+
+        // With a lower limit, publishers would stop to wait for the delayed acknowledgements.
+        var delaysAcks = options.DelaysAcks && settings.Publish.MaxUnacknowledged > AckPolicy.MaxDelayed * Pack.MaxMessages;
+        settings = settings with { Peer = settings.Peer.For(contact) with { DelaysAcks = delaysAcks } };
         var memory = new PeerMemory(contact, settings);
         var seed = options.RandomSeed ?? BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8));
         var blueprint = new PeerBlueprint(contact, keys, Diallers(options, keys, settings, memory), settings, seed, options.Observer, Network, Clock, _materializer, memory)

@@ -175,7 +175,7 @@ internal sealed class RemoteChannel : IByteChannel
             var piece = rest.Slice(0, Math.Min(SegmentBytes, rest.Length));
             await _underWay.TakeAsync((int)piece.Length).ConfigureAwait(false);
             if (!_isCut)
-                _far.Tell(Segment.Of(_sent + 1, piece), _near);
+                _far.Tell(Segment.Of(_sent + 1, piece), ActorRefs.NoSender);
 
             // Only now: a sign of life must not count a segment that is sent after it.
             Volatile.Write(ref _sent, _sent + 1);
@@ -196,7 +196,7 @@ internal sealed class RemoteChannel : IByteChannel
             if (_takesSums && read.Bytes < TellAfterBytes && read.Segments < TellAfterSegments)
                 continue;
 
-            _far.Tell(read, _near);
+            _far.Tell(read, ActorRefs.NoSender);
             read = new Taken(0, 0);
         }
 

@@ -9,10 +9,10 @@ namespace HyperToken.Links;
 /// </summary>
 internal sealed class AckDelay : IDisposable
 {
-    /// <summary>The sender must hear of its single messages before it has to wait for them.</summary>
-    private const int MaxAcks = OpenPack.SinglesUnderWay * 3 / 4;
+    /// <summary>Less than half of the shortest time for which a sender waits by default.</summary>
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(40);
 
-    private static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan BusyFor = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _lock = new();
     private readonly Action _wakeWriter;
@@ -26,7 +26,7 @@ internal sealed class AckDelay : IDisposable
         _timer = time.CreateTimer(_ => Release(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>Takes note of an acknowledgement that has been queued. On a quiet link it leaves at once, so that round trips stay exact.</summary>
+    /// <summary>Takes note of an acknowledgement that has been queued. On a quiet link it leaves at once, because no company would come.</summary>
     /// <param name="isFirst">Whether the queue was empty, so that the writer sleeps until somebody wakes it.</param>
     /// <param name="now">The current time.</param>
     public void Queued(bool isFirst, Instant now)
@@ -34,12 +34,12 @@ internal sealed class AckDelay : IDisposable
         lock (_lock)
         {
             _held += isFirst || _held > 0 ? 1 : 0;
-            if (now >= _busyUntil || _held >= MaxAcks)
+            if (now >= _busyUntil || _held >= AckPolicy.MaxDelayed)
                 Release();
             else if (isFirst)
                 _timer.Change(MaxDelay, Timeout.InfiniteTimeSpan);
 
-            _busyUntil = now + MaxDelay;
+            _busyUntil = now + BusyFor;
         }
     }
 

@@ -98,7 +98,8 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         Used(now);
         switch (_queue.Add(frame))
         {
-            case (LinkQueue.Offer.Wake or LinkQueue.Offer.Queued) and var offer when _ackDelay is not null && frame.Decoded is AckFrame { MayWait: true }:
+            case (LinkQueue.Offer.Wake or LinkQueue.Offer.Queued) and var offer
+                when _ackDelay is not null && _takesPacks && frame.Decoded is AckFrame { MayWait: true }:
                 _ackDelay.Queued(isFirst: offer == LinkQueue.Offer.Wake, now);
 
                 // Another thread may have added a frame before the delay began.

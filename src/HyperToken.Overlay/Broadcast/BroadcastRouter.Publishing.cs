@@ -32,12 +32,15 @@ public sealed partial class BroadcastRouter
     internal int Unsent => _memory.Unsent?.Count ?? 0;
 
     /// <summary>The time from which the host should send the open pack. Every input may change it.</summary>
-    internal Instant PackDueAt => Unsent == 0 ? Instant.Never : _memory.Unsent!.DueAt(UnderWay, _window.Size, DelaysAcks);
+    internal Instant PackDueAt => Unsent == 0 ? Instant.Never : _memory.Unsent!.DueAt(UnderWay >= _window.Size, AwaitsAck, _tree.Timeouts.Lateness);
 
     /// <summary>Signs this peer's messages, or null if the peers know each other without signatures.</summary>
     internal MessageSigner? Signer { get; init; }
 
     private int UnderWay => _tree.Own.UnderWay + _uplink.UnderWay;
+
+    private bool AwaitsAck =>
+        _uplink.UnderWay > 0 || (_tree.Own.UnderWay > 0 && (!DelaysAcks || (_memory.Unsent!.IsPaced && !_tree.Own.IsLastAnswered)));
 
     /// <summary>Whether <see cref="BroadcastProgressed"/> signals will follow for a message of this peer, because it is large.</summary>
     public bool IsSending(in MessageId id) => _large.Own.Contains(id);

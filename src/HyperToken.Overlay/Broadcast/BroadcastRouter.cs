@@ -70,8 +70,8 @@ public sealed partial class BroadcastRouter
     /// <inheritdoc cref="PeerSettings.DelaysAcks"/>
     internal bool DelaysAcks
     {
-        get => _tree.DelaysAcks;
-        init => _tree.DelaysAcks = value;
+        get => _tree.Acks is not null;
+        init => _tree.Acks = value ? new AckPolicy() : null;
     }
 
     /// <summary>The large messages of others of which some chunks are missing.</summary>

@@ -66,7 +66,7 @@ public sealed record PeerSettings
     public int MaxNaiveLinks { get; init; } = 128;
 
     /// <summary>
-    /// Whether this peer and its neighbours acknowledge single messages a moment later, several at once. The members of a cluster do:
+    /// Whether this peer and its neighbours acknowledge most messages a moment later, several at once. The members of a cluster do:
     /// over Akka.Remote, an acknowledgement costs as much as the message.
     /// </summary>
     internal bool DelaysAcks { get; init; }

@@ -28,7 +28,7 @@ public sealed class AckDelayTests : IDisposable
     public void A_busy_link_should_acknowledge_after_a_moment()
     {
         Hold();
-        _time.Advance(TimeSpan.FromMilliseconds(10));
+        _time.Advance(TimeSpan.FromMilliseconds(40));
 
         Assert.Equal(2, _wakes);
     }
@@ -37,7 +37,7 @@ public sealed class AckDelayTests : IDisposable
     public void A_busy_link_should_acknowledge_before_the_sender_has_to_wait()
     {
         Hold();
-        for (var i = 2; i < OpenPack.SinglesUnderWay; i++)
+        for (var i = 1; i < AckPolicy.MaxDelayed; i++)
             _delay.Queued(isFirst: false, Instant.Zero);
 
         Assert.Equal(2, _wakes);

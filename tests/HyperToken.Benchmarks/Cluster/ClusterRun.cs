@@ -8,8 +8,8 @@ internal static class ClusterRun
 {
     private const int SingleMessages = 500;
 
-    /// <summary>The runtime goes on optimizing the code for some seconds.</summary>
-    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(15);
+    /// <summary>The runtime goes on optimizing the code for about this much processor time.</summary>
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
@@ -46,7 +46,7 @@ internal static class ClusterRun
                 await GreetAsync(nodes, count, isHyperToken);
 
             var loads = LoadsOf(options, size).ToList();
-            for (var (began, i) = (Stopwatch.GetTimestamp(), 0); Stopwatch.GetElapsedTime(began) < WarmUp; i++)
+            for (var (began, i) = (Environment.CpuUsage.TotalTime, 0); Environment.CpuUsage.TotalTime - began < WarmUp; i++)
                 await CompareAsync(nodes, count, loads[i % loads.Count], rounds: 0);
 
             foreach (var load in loads)

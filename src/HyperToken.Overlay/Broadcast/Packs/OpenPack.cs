@@ -9,20 +9,20 @@ internal sealed class OpenPack
     /// <summary>The time after one pack at which the next leaves without an acknowledgement, so that a long way adds no round trip.</summary>
     public static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>
-    /// The number of single messages that may be under way where receivers acknowledge them late. A publisher that gets this far ahead
-    /// says enough to fill packs, which are acknowledged at once.
-    /// </summary>
-    public const int SinglesUnderWay = 16;
+    /// <summary>While answers are late, a pack waits longer by up to this much, because more and shorter packs would make them later still.</summary>
+    private static readonly TimeSpan MaxExtraWait = TimeSpan.FromMilliseconds(100);
 
     private readonly List<EnvelopeBody> _messages = [];
     private int _bytes;
     private Instant _lastLeftAt;
-    private bool _wasLastSingle = true;
+    private Instant _pacedUntil;
 
     public IReadOnlyList<EnvelopeBody> Messages => _messages;
 
     public int Count => _messages.Count;
+
+    /// <summary>Whether a receiver that follows <see cref="AckPolicy"/> acknowledges the last envelope at once.</summary>
+    public bool IsPaced => _lastLeftAt < _pacedUntil;
 
     /// <summary>Adds the next message. Returns false if the pack has to leave first.</summary>
     public bool TryAdd(EnvelopeBody message)
@@ -39,17 +39,17 @@ internal sealed class OpenPack
     }
 
     /// <summary>Returns the time at which the pack should leave, unless an acknowledgement comes before.</summary>
-    /// <param name="underWay">The number of this peer's envelopes that most receivers have yet to acknowledge.</param>
-    /// <param name="window">The number that may be under way.</param>
-    /// <param name="areAcksDelayed">Whether receivers acknowledge single messages late.</param>
-    public Instant DueAt(int underWay, int window, bool areAcksDelayed)
+    /// <param name="isWindowFull">Whether as many of this peer's envelopes are under way as may be.</param>
+    /// <param name="awaitsAck">Whether an acknowledgement is expected soon.</param>
+    /// <param name="lateness">How much longer than usual answers take.</param>
+    public Instant DueAt(bool isWindowFull, bool awaitsAck, TimeSpan lateness)
     {
         if (Count == Pack.MaxMessages)
             return Instant.Zero;
-        if (Count == 0 || underWay >= window)
+        if (Count == 0 || isWindowFull)
             return Instant.Never;
 
-        return underWay < (areAcksDelayed && _wasLastSingle ? SinglesUnderWay : 1) ? Instant.Zero : _lastLeftAt + MaxWait;
+        return awaitsAck ? _lastLeftAt + MaxWait + (lateness < MaxExtraWait ? lateness : MaxExtraWait) : Instant.Zero;
     }
 
     /// <summary>Returns the messages, and begins the next pack.</summary>
@@ -57,7 +57,10 @@ internal sealed class OpenPack
     {
         var messages = _messages.ToArray();
         _messages.Clear();
-        (_bytes, _lastLeftAt, _wasLastSingle) = (0, now, messages.Length == 1);
+        (_bytes, _lastLeftAt) = (0, now);
+        if (messages.Length > 1)
+            _pacedUntil = now + AckPolicy.PacedFor;
+
         return messages;
     }
 }

@@ -182,10 +182,10 @@ internal sealed class RegionFailover
     /// </summary>
     private bool IsOnlyLate(RegionTask task) => _timeouts.AreLate && task.Delays < MaxDelays && _timeouts.FramesOf(task.Delegate!) != task.FramesBefore;
 
-    /// <summary>Records a round trip and passes it on to the routing table if that needs an update.</summary>
-    public void Measured(Contact contact, TimeSpan roundTrip, in TreeTurn turn)
+    /// <summary>Records a round trip and passes it on to the routing table if that needs an update, unless the answer may have waited.</summary>
+    public void Measured(Contact contact, TimeSpan roundTrip, in TreeTurn turn, bool mayHaveWaited = false)
     {
-        if (_timeouts.Measured(contact, roundTrip, turn.Neighbours.Table, turn.Now))
+        if (_timeouts.Measured(contact, roundTrip, turn.Neighbours.Table, turn.Now) && !mayHaveWaited)
             turn.Output.Signal(new RoundTripMeasured(contact.Id, roundTrip));
     }
 

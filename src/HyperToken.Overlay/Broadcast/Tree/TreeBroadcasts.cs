@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Broadcast.Chunks;
+using HyperToken.Overlay.Broadcast.Packs;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
@@ -60,8 +61,8 @@ internal sealed class TreeBroadcasts
     /// <summary>The messages of this peer that others have yet to acknowledge.</summary>
     public OwnBroadcasts Own { get; }
 
-    /// <inheritdoc cref="PeerSettings.DelaysAcks"/>
-    public bool DelaysAcks { get; set; }
+    /// <summary>Lets acknowledgements wait, here and at the neighbours. Null if none does.</summary>
+    public AckPolicy? Acks { get; set; }
 
     /// <summary>Publishes a message of this peer.</summary>
     /// <param name="held">The message.</param>
@@ -107,7 +108,7 @@ internal sealed class TreeBroadcasts
     {
         // Acknowledge before forwarding, because the sender measures the round trip.
         if (!header.WantsReach)
-            Acknowledge(from, header.Id, header.Height, reached: 1, turn, mayWait: DelaysAcks && held is { Count: 1, IsChunk: false });
+            Acknowledge(from, header.Id, header.Height, reached: 1, turn, Acks?.MayWait(held, origin, from, turn.Neighbours.Table, turn.Now) == true);
 
         if (header.TimeToLive == 0)
             _counters.Expired += held.Count;
@@ -178,7 +179,7 @@ internal sealed class TreeBroadcasts
 
         // Measure late acknowledgements too, so that time-outs grow if all answers are slow.
         if (task is { IsFirstTry: true, IsTimed: true, Phase: RegionPhase.Sent or RegionPhase.Offered } && task.Delegate?.Id == from.Id)
-            _failover.Measured(from, turn.Now - task.SentAt, turn);
+            _failover.Measured(from, turn.Now - task.SentAt, turn, mayHaveWaited: Acks is not null);
 
         if (task.Message.Header.WantsReach && ack.Reached is null)
         {
