@@ -9,8 +9,14 @@ namespace HyperToken.Node.Peer;
 /// <summary>Broadcasts the lines of standard input.</summary>
 internal sealed class LineSender(HyperTokenPeer peer, EventWriter output)
 {
+    /// <summary>Short lines do not wait for each other, so that those of one read leave as one pack.</summary>
+    private const int MaxOpen = 64;
+    private const int ShortLine = 1 << 10;
+
     /// <summary>How long a stopping peer goes on with the lines that a pipe has taken already.</summary>
     private static readonly TimeSpan LastLines = TimeSpan.FromSeconds(3);
+
+    private readonly Queue<Task> _open = [];
 
     /// <summary>Runs until the input ends or the program stops.</summary>
     public async Task RunAsync(CancellationToken stop)
@@ -27,11 +33,20 @@ internal sealed class LineSender(HyperTokenPeer peer, EventWriter output)
             if (late.IsCancellationRequested)
                 unsent++;
             else
-                await BroadcastAsync(line);
+                await BeginBroadcastAsync(line);
         }
 
+        await Task.WhenAll(_open);
         if (unsent > 0)
             Report($"{Figure.Count(unsent, "line")} at the end of the input could not be broadcast before the peer stopped.");
+    }
+
+    private async Task BeginBroadcastAsync(string line)
+    {
+        _open.Enqueue(BroadcastAsync(line));
+        var most = line.Length > ShortLine ? 1 : Math.Clamp(peer.Settings.Publish.MaxWaiting, 1, MaxOpen);
+        while (_open.Count >= most)
+            await _open.Dequeue();
     }
 
     private async Task BroadcastAsync(string line)
