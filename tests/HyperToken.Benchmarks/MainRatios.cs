@@ -10,7 +10,7 @@ namespace HyperToken.Benchmarks;
 internal static class MainRatios
 {
     private const string Usage = "ratios [CHECKOUT]   (a checkout of bb3fb8d; build both with: dotnet build -c Release)";
-    private const int Rounds = 3;
+    private const int Rounds = 2;
 
     /// <summary>Runs of the same build differ by less than this factor.</summary>
     private const double Noise = 1.5;
@@ -68,17 +68,20 @@ internal static class MainRatios
         yield return new Ratio("overload: deliveries a second", MoreIsBetter: true, overload);
     }
 
-    private static ValueTask<double[]> SteadyAsync(string checkout) => SteadyRun.MeasureAsync(ProgramOf(checkout)!, signatures: "on", count: 5, rate: 1_000, seconds: 10)
+    private static ValueTask<double[]> SteadyAsync(string checkout) => SteadyRun.MeasureAsync(ProgramOf(checkout)!, signatures: "on", count: 5, rate: 1_000, seconds: 5)
         .Select(result => result.Missing == 0 ? result.Micros : throw new InvalidOperationException($"{checkout} has lost {result.Missing} deliveries."))
         .ToArrayAsync();
 
-    /// <summary>The last load counts, because the others also compile the code. The program fails if a message is missing or comes twice.</summary>
+    /// <summary>
+    /// The last load counts, because the others also compile the code. With 256 calls at once, bb3fb8d refuses some as busy. The program
+    /// fails if a message is missing or comes twice.
+    /// </summary>
     private static async Task<double> OverloadAsync(string checkout)
     {
-        using var process = Comparison.Start(BenchmarksOf(checkout)!, "overload", "--json", "--rounds", "1", "--calls", "256,256,256");
+        using var process = Comparison.Start(BenchmarksOf(checkout)!, "overload", "--json", "--rounds", "1", "--messages", "300", "--calls", "16,16,16");
         var json = await process.StandardOutput.ReadToEndAsync();
         await Comparison.EndAsync(process);
-        return JsonSerializer.Deserialize<OverloadResult[]>(json, JsonSerializerOptions.Web)!.Last(result => result.Name == "HyperToken, 256").DeliveriesPerSecond;
+        return JsonSerializer.Deserialize<OverloadResult[]>(json, JsonSerializerOptions.Web)!.Last(result => result.Name == "HyperToken, 16").DeliveriesPerSecond;
     }
 
     private static bool IsBuilt(string checkout) => ProgramOf(checkout) is not null && BenchmarksOf(checkout) is not null;

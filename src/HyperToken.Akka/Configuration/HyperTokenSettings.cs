@@ -204,6 +204,7 @@ public sealed record HyperTokenSettings
         MaxWholeBytes = reader.Size("max-whole", 16 << 10, 63 << 20),
         MaxPayloadBytes = reader.Size("max-payload", 1, 63 << 20),
         CatchUp = reader.Flag("catch-up"),
+        Linger = reader.Duration("linger", TimeSpan.Zero, TimeSpan.FromSeconds(1)),
         Repair = ReadRepair(reader.Section("repair")),
     };
 

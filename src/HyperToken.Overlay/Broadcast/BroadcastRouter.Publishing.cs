@@ -32,7 +32,8 @@ public sealed partial class BroadcastRouter
     internal int Unsent => _memory.Unsent?.Count ?? 0;
 
     /// <summary>The time from which the host should send the open pack. Every input may change it.</summary>
-    internal Instant PackDueAt => Unsent == 0 ? Instant.Never : _memory.Unsent!.DueAt(UnderWay >= _window.Size, AwaitsAck, _tree.Timeouts.Lateness);
+    internal Instant PackDueAt(TimeSpan linger) =>
+        _memory.Unsent!.DueAt(UnderWay >= _window.Size, AwaitsAck, _tree.Timeouts.Lateness, linger);
 
     /// <summary>Signs this peer's messages, or null if the peers know each other without signatures.</summary>
     internal MessageSigner? Signer { get; init; }

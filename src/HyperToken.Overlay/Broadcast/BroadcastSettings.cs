@@ -56,6 +56,9 @@ public sealed record BroadcastSettings
 
     /// <summary>The maximum length of a payload in bytes, 16 MiB by default.</summary>
     public int MaxPayloadBytes { get; init; } = 16 << 20;
+
+    /// <summary>The least time between two packs of this peer, unless the second is full. None by default.</summary>
+    internal TimeSpan Linger { get; init; }
 }
 
 /// <summary>

@@ -11,6 +11,9 @@ namespace HyperToken.Overlay.Peer;
 /// <content>The requests of the application.</content>
 public sealed partial class PeerComponent
 {
+    /// <summary>Nobody waits for the messages of a peer that is alone, such as a single relay. It signs them only to keep them for repair.</summary>
+    private static readonly TimeSpan LingerAlone = TimeSpan.FromMilliseconds(250);
+
     /// <inheritdoc cref="BroadcastRouter.HasRoom"/>
     internal bool HasRoomToPack => _broadcasts.HasRoom;
 
@@ -18,10 +21,12 @@ public sealed partial class PeerComponent
     internal int Unsent => _broadcasts.Unsent;
 
     /// <inheritdoc cref="BroadcastRouter.PackDueAt"/>
-    internal Instant PackDueAt => _broadcasts.PackDueAt;
+    internal Instant PackDueAt => Unsent == 0 ? Instant.Never : _broadcasts.PackDueAt(IsAlone ? LingerAlone : _settings.Broadcast.Linger);
 
     /// <summary>The number of contacts that the last pack or single broadcast was sent to.</summary>
     internal int LastSentTo { get; private set; }
+
+    private bool IsAlone => LastSentTo == 0 && _signer is not null && _neighbours is { Linked.Count: 0, Table.Count: 0 };
 
     /// <summary>
     /// Joins a network through bootstrap peers. Without any, the peer is the first of its network. A

@@ -209,6 +209,10 @@ public sealed partial class PeerComponent
                 _membership.Handle(signal, _neighbours, now, output);
                 break;
             case LinkOpened opened:
+                // The first neighbour should not get what was said before its time.
+                if (IsAlone)
+                    SendPack(now, output);
+
                 _neighbours.Opened(opened.Contact);
                 _told?.Met(opened.Contact);
                 _strategy.Mesh?.Settled(opened.Contact.Id);

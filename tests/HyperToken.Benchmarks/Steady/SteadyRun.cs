@@ -49,8 +49,8 @@ internal static class SteadyRun
             while (peers.Count < count)
                 peers.Add(await SteadyPeer.StartAsync(program, signatures, peers.FirstOrDefault()?.Address));
 
-            // The first round compiles the code.
-            await SayAsync(peers, count, rate, 5);
+            // The runtimes of all peers optimize their code on the same cores, which takes this long.
+            await SayAsync(peers, count, rate, seconds: 30);
             foreach (var speakers in new[] { 1, count })
             {
                 var (micros, missing) = await SayAsync(peers, speakers, rate, seconds);

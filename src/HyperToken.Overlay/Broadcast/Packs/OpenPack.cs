@@ -42,14 +42,16 @@ internal sealed class OpenPack
     /// <param name="isWindowFull">Whether as many of this peer's envelopes are under way as may be.</param>
     /// <param name="awaitsAck">Whether an acknowledgement is expected soon.</param>
     /// <param name="lateness">How much longer than usual answers take.</param>
-    public Instant DueAt(bool isWindowFull, bool awaitsAck, TimeSpan lateness)
+    /// <param name="linger">The time to wait after the last pack in any case.</param>
+    public Instant DueAt(bool isWindowFull, bool awaitsAck, TimeSpan lateness, TimeSpan linger)
     {
         if (Count == Pack.MaxMessages)
             return Instant.Zero;
         if (Count == 0 || isWindowFull)
             return Instant.Never;
 
-        return awaitsAck ? _lastLeftAt + MaxWait + (lateness < MaxExtraWait ? lateness : MaxExtraWait) : Instant.Zero;
+        var wait = awaitsAck ? MaxWait + (lateness < MaxExtraWait ? lateness : MaxExtraWait) : TimeSpan.Zero;
+        return _lastLeftAt + (wait > linger ? wait : linger);
     }
 
     /// <summary>Returns the messages, and begins the next pack.</summary>

@@ -1,5 +1,7 @@
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Packs;
 using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Tests.Support;
 using HyperToken.Overlay.Wire;
 
@@ -108,6 +110,31 @@ public sealed class PackingTests : IDisposable
 
         Assert.Equal([1, 2], Carry());
         Assert.Equal(3, _bob.Memory.Recent().Count);
+    }
+
+    [Fact]
+    public void Packs_should_keep_the_distance_that_linger_asks_for()
+    {
+        var settings = new PeerSettings { Strategy = RoutingStrategy.Naive, Broadcast = new BroadcastSettings { Linger = TimeSpan.FromMilliseconds(25) } };
+        using var peer = new SignedPeer("patient", settings);
+        peer.Meet(_bob.Contact, _now);
+        for (var i = 0; i <= 50; i++)
+            peer.Peer.BroadcastPacked("line", default, _now + TimeSpan.FromMilliseconds(i));
+
+        Assert.Equal([1, 25, 25], peer.TakePayloads().Select(frame => frame.Envelope.Count));
+    }
+
+    [Fact]
+    public void A_peer_that_is_alone_should_sign_rarely_and_keep_its_messages_for_repair()
+    {
+        using var peer = new SignedPeer("alone");
+        for (var i = 0; i < 10; i++)
+            peer.Peer.BroadcastPacked("line", default, _now);
+
+        peer.Meet(_bob.Contact, _now);
+
+        Assert.Equal((2, 10), (peer.Memory.Window.Count, peer.Memory.Count));
+        Assert.Empty(peer.TakePayloads());
     }
 
     private void Say(int messages, int bytes = 0)
