@@ -57,7 +57,7 @@ internal sealed class NodeProcess : IDisposable
     /// <param name="arguments">The command line of <c>hypertoken</c>.</param>
     public static NodeProcess StartOn(string[] machine, params string[] arguments) => Launch(machine, AppContext.BaseDirectory, arguments);
 
-    /// <summary>Starts the program in a folder, such as one of the <see cref="ReleasedPrograms"/>.</summary>
+    /// <summary>Starts the program in a folder, such as one of the <c>ReleasedPrograms</c>.</summary>
     public static NodeProcess StartFrom(string folder, params string[] arguments) => Launch([], folder, arguments);
 
     /// <summary>Waits until it can be connected to.</summary>

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Streams;
-using Akka.Streams.Dsl;
 using Akka.Streams.TestKit;
 using HyperToken.Links;
 using HyperToken.Overlay.Broadcast;

@@ -16,7 +16,7 @@ public sealed class SignedMessageTests : IDisposable
     private readonly SignedPeer _alice = new("alice");
     private readonly SignedPeer _mallory = new("mallory");
     private readonly SignedPeer _bob = new("bob");
-    private Instant _now = Instant.Zero + TimeSpan.FromSeconds(100);
+    private readonly Instant _now = Instant.Zero + TimeSpan.FromSeconds(100);
 
     public SignedMessageTests()
     {
