@@ -21,6 +21,7 @@ internal static class RequestDrain
         if (services.GetService<IHostApplicationLifetime>() is not { } host)
             return;
 
+        RunningRequests.Count(services, host);
         host.ApplicationStarted.Register(() =>
         {
             system ??= services.GetService<ActorSystem>();

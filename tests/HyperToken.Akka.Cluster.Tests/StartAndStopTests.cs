@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Hosting;
 using HyperToken.Overlay.Identity;
+using HyperToken.Peers;
 using HyperToken.Relay;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -37,22 +38,51 @@ public sealed class StartAndStopTests
     [Fact]
     public async Task A_web_application_with_a_relay_should_answer_its_last_requests_before_the_peer_stops()
     {
-        await using var service = Build(NoCluster, _ => { });
-        var peer = await SystemOf(service).HyperToken().StartPeerAsync();
+        await using var service = Build($"{NoCluster}, hypertoken.broadcast.linger = 200 ms", _ => { });
+        using var outside = ActorSystem.Create("outside");
+        using var keys = KeyPair.Generate();
+        var leaf = await outside.HyperToken().StartPeerAsync(new PeerOptions { Keys = keys });
+        var heard = 0;
+        await leaf.SubscribeAsync(happened => heard += happened is MessageReceived ? 1 : 0);
         service.UseHyperTokenRelay();
         service.MapGet("/", async () =>
         {
             // Akka.NET does this at SIGTERM, before the host hears of the signal.
             _ = CoordinatedShutdown.Get(SystemOf(service)).Run(CoordinatedShutdown.ClrExitReason.Instance);
             await Patience.UntilAsync(() => service.Lifetime.ApplicationStopping.IsCancellationRequested, "the host stops");
-            await peer.BroadcastAsync("last", new byte[1]);
+            var stopping = SystemOf(service).HyperToken().FindPeer()!;
+            await stopping.BroadcastAsync("late", new byte[1]);
+            await Patience.UntilAsync(() => heard == 1, "the leaf hears a stopping service");
+            await stopping.BroadcastAsync("last", new byte[1]);
             return "published";
         });
         await service.StartAsync();
+        var address = service.Urls.Single().Replace("http", "ws", StringComparison.Ordinal);
+        var peer = await SystemOf(service).HyperToken().StartPeerAsync(new PeerOptions { Address = address });
+        await peer.JoinAsync();
+        await leaf.JoinAsync(await leaf.IntroduceAsync(address));
 
         using var http = new HttpClient();
         Assert.Equal("published", await http.GetStringAsync(service.Urls.Single()));
         await SystemOf(service).WhenTerminated.WaitAsync(Patience.Limit);
+        await Patience.UntilAsync(() => heard == 2, "the leaf has the last message");
+    }
+
+    [Fact]
+    public async Task A_first_peer_that_has_lost_everybody_should_say_why_it_is_alone_and_stay_ready()
+    {
+        using var system = ActorSystem.Create("app");
+        var first = await system.HyperToken().StartPeerAsync();
+        var other = await system.HyperToken().StartPeerAsync();
+        await first.JoinAsync();
+        await other.JoinAsync(first.Contact);
+        await using var keeper = await Seeds.SeedKeeper.StartAsync(first, new Seeds.SeedOptions());
+        await keeper.Tried.WaitAsync(Patience.Limit);
+        Assert.Null(first.WhyAlone);
+
+        await other.LeaveAsync();
+        await Patience.UntilAsync(() => first.WhyAlone == "It has lost every other peer.", "it says why it is alone");
+        Assert.Null(first.Obstacle);
     }
 
     [Fact]

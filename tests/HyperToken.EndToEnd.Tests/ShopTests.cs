@@ -45,6 +45,35 @@ public sealed class ShopTests : IDisposable
         Assert.Equal(0, _shop.ExitCode);
     }
 
+    [Fact]
+    public async Task Every_order_that_a_node_accepts_while_it_is_terminated_should_reach_the_others()
+    {
+        if (OperatingSystem.IsWindows())
+            return;
+
+        await PrintsAsync("The shop is open.");
+        using var http = new HttpClient();
+        ConcurrentQueue<Guid> accepted = [];
+        var ordering = Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Assert.ThrowsAsync<HttpRequestException>(OrderForEverAsync)));
+        await Patience.UntilAsync(() => accepted.Count >= 20, () => $"{accepted.Count} orders were accepted");
+
+        using var terminate = Process.Start("kill", ["-TERM", _lines.First(line => line.StartsWith("node 2 is process", StringComparison.Ordinal)).Split(' ')[^1]]);
+        await ordering.WaitAsync(Patience.Limit);
+        foreach (var article in accepted)
+            await PrintsAsync($"node 1 hears: {article} was ordered");
+
+        async Task OrderForEverAsync()
+        {
+            while (true)
+            {
+                var article = Guid.NewGuid();
+                using var answer = await http.PostAsync($"http://127.0.0.1:{_port + 1}/orders/{article}", content: null);
+                Assert.True(answer.IsSuccessStatusCode, $"The node answered {answer.StatusCode}.");
+                accepted.Enqueue(article);
+            }
+        }
+    }
+
     /// <summary>The processes of the shop end by themselves when it is killed.</summary>
     public void Dispose()
     {

@@ -205,7 +205,11 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             case DirectLinkClosed closed:
                 _links.Closed(closed.Link, closed.Reason);
                 break;
-            case TransportActor.InboundChannel or TransportActor.HangUp or TransportActor.Introduce:
+            case TransportActor.HangUp:
+                _publisher.SendAtOnce(_now);
+                _transport.Forward(message);
+                break;
+            case TransportActor.InboundChannel or TransportActor.Introduce:
                 _transport.Forward(message);
                 break;
             case LinkUp up:

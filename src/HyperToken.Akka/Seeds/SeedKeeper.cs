@@ -184,7 +184,7 @@ public sealed class SeedKeeper : IAsyncDisposable
     {
         var what = _wasInNetwork ? "It has lost every other peer." : "It has reached none of the peers through which it should join.";
         var why = $"{what} {_lastFailure}".TrimEnd();
-        _peer.WhyAlone = isFirst && _saved is not { Addresses.Count: > 0 } ? null : why;
+        _peer.WhyAlone = isFirst && !_wasInNetwork && _saved is not { Addresses.Count: > 0 } ? null : why;
 
         // Once ready, it stays so: if all others are gone, load balancers must not give up the last relay that runs.
         if (_peer.Obstacle is not null)

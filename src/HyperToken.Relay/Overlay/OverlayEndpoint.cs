@@ -96,10 +96,12 @@ internal sealed class OverlayEndpoint
             await EndAsync(channel, context).ConfigureAwait(false);
     }
 
-    /// <summary>Waits until the connection has ended, and ends it when the web server is about to stop.</summary>
+    /// <summary>Waits until the connection has ended, and ends it when a stopping web server has answered its last requests.</summary>
     private async Task EndAsync(WebSocketChannel channel, HttpContext context)
     {
         await channel.Ended.WaitAsync(HostStop.Of(context)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!channel.Ended.IsCompleted)
+            await RunningRequests.WaitForOthersAsync(context, channel.Ended).ConfigureAwait(false);
         if (channel.Ended.IsCompleted)
             return;
 
