@@ -44,9 +44,10 @@ internal static class HyperTokenCommandLine
         var root = Create(
             simulator ?? ((options, progress, stop) => new GossipSimulator(options).Run(progress, stop)),
             searcher ?? ((options, count, firstSeed, progress, stop) => new FaultSearch(options).Run(count, firstSeed, progress, stop)));
-        var parsed = new EnvironmentOptions(Environment.GetEnvironmentVariables(), error).Parse(root, args);
+        var variables = new EnvironmentOptions(Environment.GetEnvironmentVariables(), error);
+        var parsed = variables.Parse(root, args);
         if (parsed.Action is ParseErrorAction)
-            return Refuse(error, Describe(parsed));
+            return Refuse(Describe(parsed));
 
         try
         {
@@ -60,19 +61,25 @@ internal static class HyperTokenCommandLine
         }
         catch (UsageException wrong)
         {
-            return Refuse(error, wrong.Message);
+            return Refuse(wrong.Message);
         }
         catch (HyperTokenConfigurationException wrong)
         {
-            return Refuse(error, EnvironmentSettings.Current.Explain(wrong));
+            return Refuse(EnvironmentSettings.Current.Explain(wrong));
         }
         catch (ClaimFileException wrong)
         {
-            return Refuse(error, wrong.Message);
+            return Refuse(wrong.Message);
         }
         catch (AdminSettingsException wrong)
         {
-            return Refuse(error, $"--admin: {wrong.Message}");
+            return Refuse($"--admin: {wrong.Message}");
+        }
+
+        int Refuse(string message)
+        {
+            error.WriteLine($"hypertoken: {variables.Explain(message).ReplaceLineEndings(" ")}");
+            return ExitCode.Usage;
         }
     }
 
@@ -99,12 +106,6 @@ internal static class HyperTokenCommandLine
             option.Action = new VersionAction();
 
         return root;
-    }
-
-    private static int Refuse(TextWriter error, string message)
-    {
-        error.WriteLine($"hypertoken: {message.ReplaceLineEndings(" ")}");
-        return ExitCode.Usage;
     }
 
     private static string Describe(ParseResult parsed)

@@ -18,6 +18,35 @@ public sealed class EnvironmentOptionsTests
 
         Assert.Equal(2, await peer.ExitAsync());
         Assert.StartsWith($"hypertoken: --secret-file {secret.Path} is not a good secret", peer.Error);
+        Assert.Contains("Variables in use: HYPERTOKEN_JOIN, HYPERTOKEN_SECRET_FILE.", peer.Error);
+    }
+
+    [Fact]
+    public async Task A_peer_should_start_and_warn_of_variables_that_it_cannot_use()
+    {
+        var environment = new Dictionary<string, string>
+        {
+            ["HYPERTOKEN_ADMIN"] = "true",
+            ["HYPERTOKEN_ADMIN_TOKEN_FILE"] = "token",
+            ["HYPERTOKEN_CLAIMS"] = "claims.db",
+            ["HYPERTOKEN_SAVE_LIMIT"] = "1GB",
+        };
+        using var peer = NodeProcess.StartWith(environment, "peer", "--listen", "127.0.0.1:0", "--json");
+
+        await peer.ShowsAsync("ready");
+        foreach (var name in environment.Keys)
+            await peer.LogsAsync($"{name} has no effect: ");
+    }
+
+    [Fact]
+    public async Task Variables_that_need_each_other_should_both_be_used()
+    {
+        using var token = new TemporaryFile("short");
+        var environment = new Dictionary<string, string> { ["HYPERTOKEN_ADMIN"] = "0.0.0.0:0", ["HYPERTOKEN_ADMIN_TOKEN_FILE"] = token.Path };
+        using var peer = NodeProcess.StartWith(environment, "peer", "--listen", "127.0.0.1:0");
+
+        Assert.Equal(2, await peer.ExitAsync());
+        Assert.Contains("Variables in use: HYPERTOKEN_ADMIN, HYPERTOKEN_ADMIN_TOKEN_FILE.", peer.Error);
     }
 
     [Fact]

@@ -8,6 +8,17 @@ namespace HyperToken.Node.Tests;
 public sealed class PeerVerbTests
 {
     [Fact]
+    public async Task A_peer_should_advertise_the_first_of_two_addresses_and_warn()
+    {
+        var listen = $"127.0.0.1:{Ports.Free()}";
+        using var peer = NodeProcess.Start("peer", "--listen", listen, "--json", "--advertise", $"ws://{listen}/first,ws://{listen}/second");
+
+        await peer.ShowsAsync("ready");
+        await peer.LogsAsync("--advertise has several addresses");
+        Assert.Equal($"ws://{listen}/first", peer.Events[0].GetProperty("address").GetString());
+    }
+
+    [Fact]
     public async Task Peers_of_several_processes_should_hear_each_other_and_leave_when_told()
     {
         using var first = NodeProcess.Start("peer", "--listen", "127.0.0.1:0", "--json");

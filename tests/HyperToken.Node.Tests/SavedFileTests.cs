@@ -1,4 +1,6 @@
 using System.Text;
+using HyperToken.Node.Configuration;
+using HyperToken.Simulation.Scenarios;
 
 namespace HyperToken.Node.Tests;
 
@@ -30,16 +32,31 @@ public sealed class SavedFileTests
     }
 
     [Theory]
-    [InlineData("latin1", "line 3 is not UTF-8")]
-    [InlineData("utf-16", "line 1 contains zero bytes")]
-    [InlineData("utf-16BE", "line 1 contains zero bytes")]
-    public async Task Values_in_another_encoding_should_be_refused_with_their_line(string encoding, string said)
+    [InlineData("latin1", "line 3 is not UTF-8", "M\uFFFDller")]
+    [InlineData("utf-16", "line 1 contains zero bytes", null)]
+    [InlineData("utf-16BE", "line 1 contains zero bytes", null)]
+    public void Settings_in_another_encoding_should_be_read_with_a_warning(string encoding, string said, string? name)
     {
-        using var settings = Saved("akka {\n# für uns\nname = \"Müller\" }", encoding);
-        using var scenario = Saved("{ \"peers\": 2,\n// für uns\n\"case\": \"Störung\" }", encoding);
+        using var settings = Saved("our.size = 1\nour.age = 2 # für uns\nour.name = Müller", encoding);
+        using var warnings = new StringWriter();
 
-        Assert.Contains(said, await Verb.RefusalOfAsync([.. Find, "--config", settings.Path]));
-        Assert.Contains(said, await Verb.RefusalOfAsync("simulate", "--scenario", scenario.Path));
+        Assert.Equal(name, ConfigFile.Read(settings.Path, _ => null, warnings).GetString("our.name"));
+        Assert.Contains(said, warnings.ToString());
+    }
+
+    [Theory]
+    [InlineData("latin1", "line 3 is not UTF-8", ExitCode.Success)]
+    [InlineData("utf-16", "line 1 contains zero bytes", ExitCode.Usage)]
+    [InlineData("utf-16BE", "line 1 contains zero bytes", ExitCode.Usage)]
+    public async Task A_scenario_in_another_encoding_should_be_named_and_run_if_it_is_json(string encoding, string said, int exitCode)
+    {
+        using var scenario = Saved("{ \"peers\": 2,\n// für uns\n\"case\": \"Störung\" }", encoding);
+        var run = await Verb.RunAsync("simulate", "--scenario", scenario.Path);
+
+        Assert.Contains(said, run.Error);
+        Assert.Equal(exitCode, run.ExitCode);
+        if (exitCode == ExitCode.Success)
+            Assert.Equal("St\uFFFDrung", Scenario.Load(scenario.Path).ToRuns()[0].Case);
     }
 
     [Theory]

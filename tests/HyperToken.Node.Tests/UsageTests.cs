@@ -30,6 +30,8 @@ public sealed class UsageTests
     [InlineData("peer --join http://127.0.0.1:1", "--join is 'http://127.0.0.1:1'; allowed: ws://host:port/overlay")]
     [InlineData("relay --listen nowhere", "--listen is 'nowhere'; allowed: an IP address and a port")]
     [InlineData("relay --rate-limit many", "--rate-limit is 'many'; allowed: a whole number from 1 to 100000, or off")]
+    [InlineData("peer --save-files files --save-limit much", "--save-limit is 'much'")]
+    [InlineData("peer --save-limit 1GB", "--save-limit needs --save-files")]
     [InlineData("peer --advertise x", "--advertise is 'x'")]
     [InlineData("peer --strategy mesh", "--strategy is 'mesh'")]
     [InlineData("peer --listen 198.51.100.1:4100", "--listen 198.51.100.1:4100 cannot be used")]

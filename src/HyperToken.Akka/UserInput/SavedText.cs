@@ -23,6 +23,9 @@ internal static class SavedText
         : text.Contains('\0', StringComparison.Ordinal) ? "contains zero bytes. If the text is UTF-16, save it with a byte-order mark, or as UTF-8."
         : null;
 
+    /// <summary>Puts the usual replacement character where bytes could not be decoded, for a text that is used nevertheless.</summary>
+    public static string ReplaceUndecodable(string text) => text.Replace(Undecodable, '\uFFFD');
+
     /// <summary>Names the first line with a wrong encoding, and the remedy; null if there is none.</summary>
     public static string? FindWrongLine(string text) =>
         text.Split('\n').Select((line, index) => ProblemOf(line) is { } problem ? $"line {index + 1} {problem}" : null).OfType<string>().FirstOrDefault();

@@ -29,6 +29,11 @@ internal sealed partial class EnvironmentOptions(IDictionary environment, TextWr
         environment.Keys.Cast<string>().Where(name => IsMeantAsOption(name, $"{environment[name]}")).ToDictionary(name => name, name => $"{environment[name]}".Trim()),
         StringComparer.Ordinal);
 
+    private readonly List<string> _inUse = [];
+
+    /// <summary>Adds the variables that gave options to a refusal, which may be about an option that the user has not typed.</summary>
+    public string Explain(string refusal) => _inUse.Count == 0 ? refusal : $"{refusal.TrimEnd('.')}. Variables in use: {string.Join(", ", _inUse)}.";
+
     /// <summary>Parses a command line together with the variables.</summary>
     public ParseResult Parse(RootCommand root, string[] args)
     {
@@ -40,25 +45,30 @@ internal sealed partial class EnvironmentOptions(IDictionary environment, TextWr
         var waiting = OptionsOf(verb).Where(option => _variables.ContainsKey(VariableOf(option)) && parsed.GetResult(option) is not { Implicit: false }).ToList();
 
         // Some options need another one, so try again after each that was added.
-        while (waiting.Find(option => ErrorWith(option) is null) is { } fitting)
+        while (SinglesAndPairs(waiting).FirstOrDefault(options => ErrorWith(options) is null) is { } fitting)
         {
-            waiting.Remove(fitting);
+            waiting = [.. waiting.Except(fitting)];
+            _inUse.AddRange(fitting.Select(VariableOf));
             args = With(fitting);
             parsed = ParseOnly(root, args);
         }
 
         foreach (var option in waiting)
-            Warn(VariableOf(option), ErrorWith(option)!);
+            Warn(VariableOf(option), ErrorWith([option])!);
 
         WarnOfUnknown(root, parsed);
         return parsed;
 
-        string[] With(Option option) => [args[0], $"{option.Name}={ValueOf(option)}", .. args[1..]];
+        string[] With(Option[] options) => [args[0], .. options.Select(option => $"{option.Name}={ValueOf(option)}"), .. args[1..]];
 
-        string? ErrorWith(Option option) => option is Option<bool> && !bool.TryParse(ValueOf(option), out _)
+        string? ErrorWith(Option[] options) => options.Any(option => option is Option<bool> && !bool.TryParse(ValueOf(option), out _))
             ? "it is neither true nor false"
-            : ParseOnly(root, With(option)).Errors.Select(wrong => wrong.Message).Except(parsed.Errors.Select(wrong => wrong.Message)).FirstOrDefault();
+            : ParseOnly(root, With(options)).Errors.Select(wrong => wrong.Message).Except(parsed.Errors.Select(wrong => wrong.Message)).FirstOrDefault();
     }
+
+    /// <summary>Two options may need each other, as a public <c>--admin</c> and its token do.</summary>
+    private static IEnumerable<Option[]> SinglesAndPairs(List<Option> options) =>
+        options.Select(one => new[] { one }).Concat(options.SelectMany((one, index) => options.Skip(index + 1).Select(other => new[] { one, other })));
 
     private static ParseResult ParseOnly(RootCommand root, string[] args) => root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
 

@@ -19,8 +19,9 @@ internal static partial class ConfigFile
     {
         var hocon = ReadText(path);
         if (SavedText.FindWrongLine(HoconSyntax.WithoutComments(hocon)) is { } wrongLine)
-            throw new UsageException($"--config {path}: {wrongLine}");
+            error.WriteLine($"hypertoken: --config {path}: {wrongLine}");
 
+        hocon = SavedText.ReplaceUndecodable(hocon);
         var syntax = new HoconSyntax(hocon);
         if (syntax.HasBrokenList)
             throw NotHocon("a list in it has a } too many");

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using HyperToken.Node.CommandLine;
 using HyperToken.Relay.Admin;
 
@@ -24,24 +25,28 @@ internal sealed class AdminOptions
     {
         command.Options.Add(_listen);
         command.Options.Add(_tokenFile);
+        _listen.Validators.Add(ValidateAddress);
+        _tokenFile.Needs(_listen, "--admin-token-file makes no sense without --admin HOST:PORT");
     }
 
     /// <summary>The checked options; null for no endpoint.</summary>
-    /// <exception cref="UsageException">The options do not make sense, or the token cannot be read.</exception>
-    public AdminSettings? Read(ParseResult parsed)
-    {
-        var tokenFile = parsed.GetValue(_tokenFile);
-        if (parsed.GetValue(_listen) is not { } listen)
-            return tokenFile is null ? null : throw new UsageException("--admin-token-file makes no sense without --admin HOST:PORT.");
+    /// <exception cref="UsageException">The token cannot be read.</exception>
+    public AdminSettings? Read(ParseResult parsed) => parsed.GetValue(_listen) is { } listen
+        ? AdminSettings.Parse(listen, parsed.GetValue(_tokenFile) is { } path ? SecretFile.Read(_tokenFile.Name, path) : null)
+        : null;
 
+    private void ValidateAddress(OptionResult result)
+    {
+        // The file is read later, because it may be a pipe, which can be read only once.
+        var anyToken = result.GetResult(_tokenFile) is null ? null : new string('x', AdminSettings.MinTokenLength);
         try
         {
-            return AdminSettings.Parse(listen, tokenFile is null ? null : SecretFile.Read(_tokenFile.Name, tokenFile));
+            AdminSettings.Parse(result.GetValue(_listen)!, anyToken);
         }
         catch (AdminSettingsException wrong)
         {
-            var remedy = tokenFile is null && wrong.Message.Contains("a token is required", StringComparison.Ordinal) ? " (--admin-token-file)" : "";
-            throw new UsageException($"--admin: {wrong.Message}{remedy}");
+            var remedy = wrong.Message.Contains("a token is required", StringComparison.Ordinal) ? " (--admin-token-file)" : "";
+            result.AddError($"--admin: {wrong.Message}{remedy}");
         }
     }
 }

@@ -74,6 +74,7 @@ internal sealed class NetworkOptions
         _logLevel.AddTo(command);
         _admin.AddTo(command);
         _cluster.AddTo(command);
+        _claims.Needs(_key, PeerSetup.ClaimsNeedKey);
         _name.Validators.Add(result =>
         {
             if (result.GetValue(_name) is { } name && (name.Length is 0 or > NodeStatus.MaxNameLength || name.Any(char.IsControl)))
@@ -81,8 +82,8 @@ internal sealed class NetworkOptions
         });
         _advertise.Validators.Add(result =>
         {
-            if (result.GetValue(_advertise) is { } address && !IsAddress(address))
-                result.AddError($"{(result.Implicit ? AdvertiseVariable : "--advertise")} is '{address}'; allowed: an address of at most {Contact.MaxAddressLength} characters that begins with ws:// or wss://, as in ws://127.0.0.1:4100/overlay");
+            if (result.GetValue(_advertise) is { } address && !IsAddress(FirstOf(address)))
+                result.AddError($"{AdvertiseName(result)} is '{address}'; allowed: an address of at most {Contact.MaxAddressLength} characters that begins with ws:// or wss://, as in ws://127.0.0.1:4100/overlay");
         });
     }
 
@@ -117,7 +118,7 @@ internal sealed class NetworkOptions
     {
         Listen = EndpointOption.TryParse(parsed.GetValue(_listen))!,
         Seeds = _join.Read(parsed),
-        Advertise = parsed.GetValue(_advertise),
+        Advertise = ReadAdvertised(parsed),
         KeyPath = parsed.GetValue(_key),
         Name = parsed.GetValue(_name) ?? Environment.MachineName,
         Admin = _admin.Read(parsed),
@@ -126,7 +127,22 @@ internal sealed class NetworkOptions
         Config = _logLevel.Apply(parsed, config),
     };
 
+    private string? ReadAdvertised(ParseResult parsed)
+    {
+        if (parsed.GetValue(_advertise) is not { } given)
+            return null;
+
+        var first = FirstOf(given);
+        if (first != given)
+            parsed.InvocationConfiguration.Error.WriteLine($"hypertoken: {AdvertiseName(parsed.GetResult(_advertise))} has several addresses; only the first is used, {first}.");
+
+        return first;
+    }
+
+    private static string AdvertiseName(OptionResult? result) => result is { Implicit: false } ? "--advertise" : AdvertiseVariable;
+
+    private static string FirstOf(string addresses) => PeerAddress.Split(addresses) is [var first, _, ..] ? first : addresses;
+
     private static bool IsAddress(string text) =>
-        text.Length <= Contact.MaxAddressLength && Uri.TryCreate(text, UriKind.Absolute, out var uri) && uri.Scheme is ("ws" or "wss")
-        && PeerAddress.Split(text) is [_];
+        text.Length <= Contact.MaxAddressLength && Uri.TryCreate(text, UriKind.Absolute, out var uri) && uri.Scheme is ("ws" or "wss");
 }

@@ -17,6 +17,8 @@ namespace HyperToken.Node.Peer;
 /// <summary>Prepares what a peer of <c>peer</c> or <c>relay</c> needs. A port or file that cannot be used counts as wrong usage.</summary>
 internal static class PeerSetup
 {
+    public const string ClaimsNeedKey = "--claims needs --key FILE: a peer keeps the claims that are closest to its id, so it must have the same id after a restart.";
+
     private static readonly TimeSpan ClusterLeaveLimit = TimeSpan.FromSeconds(15);
 
     /// <summary>Starts the peer.</summary>
@@ -24,7 +26,7 @@ internal static class PeerSetup
     public static async Task<HyperTokenPeer> StartAsync(PeerSettings settings, ActorSystem system, PeerOptions options)
     {
         if (settings.KeyPath is null && options.Address is not null && system.HyperToken().Settings.ClaimsFile is not null)
-            throw new UsageException("--claims needs --key FILE: a peer keeps the claims that are closest to its id, so it must have the same id after a restart.");
+            throw new UsageException(ClaimsNeedKey);
 
         if (settings.IsInCluster && Cluster.Get(system) is var cluster && cluster.Settings.SeedNodes.All(cluster.SelfAddress.Equals))
             system.Log.Warning("This node knows no other, so after a restart it begins a second cluster. Give every node the same --cluster-seed options: this node first, then one or two others.");

@@ -66,6 +66,9 @@ internal sealed class SimulateCommand
     {
         var (output, error) = (parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error);
         var settings = Read(parsed);
+        if (settings.ScenarioWarning is { } wrongLine)
+            error.WriteLine($"hypertoken: --scenario {wrongLine}");
+
         foreach (var warning in OptionWarnings.OfCommas(Given(parsed)).Concat(OptionWarnings.OfIdleOptions(settings.Runs)))
             error.WriteLine($"hypertoken: {warning}");
 

@@ -13,6 +13,9 @@ internal sealed record SimulateSettings
     /// <summary>The title of the tables; null for none.</summary>
     public string? Title { get; init; }
 
+    /// <summary>What is wrong with a scenario that runs nevertheless; null if nothing is.</summary>
+    public string? ScenarioWarning { get; init; }
+
     /// <summary>How results are printed.</summary>
     public required OutputFormat Format { get; init; }
 
@@ -35,7 +38,7 @@ internal sealed record SimulateSettings
                 return new SimulateSettings { Runs = [.. run.ToOptions().Select(options => new PlannedRun(options, null, Expectations.None))], Format = format, Plots = plots };
 
             var loaded = Scenario.Load(scenario);
-            return new SimulateSettings { Runs = loaded.ToRuns(run), Format = format, Plots = plots, Title = Head(loaded) };
+            return new SimulateSettings { Runs = loaded.ToRuns(run), Format = format, Plots = plots, Title = Head(loaded), ScenarioWarning = loaded.Warning };
         }
         catch (SimulationOptionsException wrong)
         {

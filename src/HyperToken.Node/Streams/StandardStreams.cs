@@ -42,6 +42,7 @@ internal static class StandardStreams
         {
             OnGap = reason => Console.Error.WriteLine($"hypertoken: standard output loses lines: {reason}."),
         };
+        OutputClosed.Register(() => Console.Error.WriteLine("hypertoken: stopping, because the program that read standard output has ended."));
         return new LineWriter(_outputQueue.Add);
     }
 

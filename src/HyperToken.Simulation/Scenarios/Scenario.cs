@@ -26,6 +26,9 @@ public sealed class Scenario
     /// <summary>A description of the scenario, or null.</summary>
     public string? Description { get; }
 
+    /// <summary>Names the first line that was saved in a wrong encoding and has lost characters; null if there is none.</summary>
+    public string? Warning { get; internal set; }
+
     /// <summary>Loads a built-in scenario or a file.</summary>
     /// <param name="nameOrPath">One of <see cref="BuiltInScenarios.Names"/>, or the path of a JSON file.</param>
     /// <exception cref="ScenarioException">The scenario does not exist or is invalid.</exception>

@@ -26,13 +26,18 @@ internal sealed partial class ScenarioReader(string source)
 
     public Scenario Read(string json)
     {
-        if (SavedText.FindWrongLine(WithoutComments(json)) is { } wrongLine)
-            throw Wrong(null, wrongLine);
-
+        var wrongLine = SavedText.FindWrongLine(WithoutComments(json));
+        json = SavedText.ReplaceUndecodable(json);
         try
         {
             using var document = JsonDocument.Parse(json, Lenient);
-            return Read(document.RootElement);
+            var scenario = Read(document.RootElement);
+            scenario.Warning = wrongLine is null ? null : Wrong(null, wrongLine).Message;
+            return scenario;
+        }
+        catch (JsonException) when (wrongLine is not null)
+        {
+            throw Wrong(null, wrongLine);
         }
         catch (JsonException wrong)
         {

@@ -53,13 +53,6 @@ public sealed class FileFolderTests : IDisposable
         Assert.Contains("--save-files", Assert.Throws<UsageException>(() => FileFolder.Open(file)).Message);
     }
 
-    [Fact]
-    public void A_limit_that_is_no_size_or_has_no_folder_should_be_refused()
-    {
-        Assert.Contains("is 'much'", Assert.Throws<UsageException>(() => OpenBy("--save-files", _temporary.Path, "--save-limit", "much")).Message);
-        Assert.Contains("needs --save-files", Assert.Throws<UsageException>(() => OpenBy("--save-limit", "1GB")).Message);
-    }
-
     private static FileFolder OpenBy(params string[] arguments)
     {
         var options = new FileTransferOptions();

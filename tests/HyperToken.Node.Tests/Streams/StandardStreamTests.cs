@@ -52,6 +52,8 @@ public sealed class StandardStreamTests
         using var node = NodeProcess.StartInShell(""" "$@" --json | head -1; echo "ended with ${PIPESTATUS[0]}" """, command.Split(' '));
 
         await node.ShowsAsync("ended with 0");
+        if (!command.StartsWith("up", StringComparison.Ordinal))
+            await node.LogsAsync("stopping, because the program that read standard output has ended");
     }
 
     [LinuxFact]

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using HyperToken.Node.CommandLine;
 using HyperToken.UserInput;
 
 namespace HyperToken.Node.Peer.FileTransfer;
@@ -24,6 +25,16 @@ internal sealed class FileTransferOptions
         HelpName = "SIZE",
     };
 
+    public FileTransferOptions()
+    {
+        _limit.Needs(_save, "--save-limit needs --save-files DIR");
+        _limit.Validators.Add(result =>
+        {
+            if (result.GetValue(_limit) is { } limit && Units.ReadBytes(limit) is null)
+                result.AddError($"--save-limit is '{limit}'; allowed: a size such as 500MB or 10GB");
+        });
+    }
+
     public Option[] All => [_send, _save, _limit];
 
     /// <summary>The checked files to send.</summary>
@@ -34,12 +45,11 @@ internal sealed class FileTransferOptions
         [.. (parsed.GetValue(_send) ?? []).Select(path => FileToSend.Check(path, maxBytes))];
 
     /// <summary>The folder for received files; null if they are not saved.</summary>
-    /// <exception cref="UsageException">It cannot be written to, or its limit is wrong.</exception>
+    /// <exception cref="UsageException">It cannot be written to.</exception>
     public FileFolder? OpenFolder(ParseResult parsed) => (parsed.GetValue(_save), parsed.GetValue(_limit)) switch
     {
-        (null, null) => null,
-        (null, _) => throw new UsageException("--save-limit needs --save-files DIR."),
-        (var path, null) => FileFolder.Open(path),
-        var (path, limit) => FileFolder.Open(path, Units.ReadBytes(limit) ?? throw new UsageException($"--save-limit is '{limit}'; allowed: a size such as 500MB or 10GB.")),
+        (null, _) => null,
+        (var path, { } limit) when Units.ReadBytes(limit) is { } bytes => FileFolder.Open(path, bytes),
+        var (path, _) => FileFolder.Open(path),
     };
 }

@@ -1,0 +1,14 @@
+using System.CommandLine;
+
+namespace HyperToken.Node.CommandLine;
+
+/// <summary>Rules between options. The parser checks them, so that <see cref="EnvironmentOptions"/> can leave out a variable that breaks one.</summary>
+internal static class OptionRules
+{
+    /// <summary>Refuses an option that is given without another one.</summary>
+    public static void Needs(this Option option, Option other, string refusal) => option.Validators.Add(result =>
+    {
+        if (result.GetResult(other) is null)
+            result.AddError(refusal);
+    });
+}
