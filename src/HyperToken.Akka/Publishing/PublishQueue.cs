@@ -22,6 +22,7 @@ internal sealed class PublishQueue(PublishSettings settings)
     private Timer? _expiry;
     private bool _isHeldBack;
     private bool _isPaused;
+    private int _backlog;
     private string? _closedBecause;
 
     /// <summary>Whether the peer has been told to leave. It still sends what waits, and takes nothing new.</summary>
@@ -35,6 +36,9 @@ internal sealed class PublishQueue(PublishSettings settings)
                 return _waiting.Count + _patient.Count;
         }
     }
+
+    /// <summary>What has gathered during a pause does not count while the peer works it off.</summary>
+    private int MaxWaiting => (int)Math.Min(int.MaxValue, (long)settings.MaxWaiting + _backlog);
 
     /// <summary>Adds a publication, or fails it.</summary>
     public void Add(Publication publication)
@@ -71,6 +75,7 @@ internal sealed class PublishQueue(PublishSettings settings)
             else if (_isPaused || !_patient.TryDequeue(out publication))
                 _idlePeer = peer;
 
+            _backlog = Math.Min(_backlog, _waiting.Count);
             return publication is not null;
         }
     }
@@ -81,11 +86,11 @@ internal sealed class PublishQueue(PublishSettings settings)
         lock (_lock)
         {
             _isHeldBack = isHeldBack;
-            if (!isHeldBack || _waiting.Count <= settings.MaxWaiting)
+            if (!isHeldBack || _waiting.Count <= MaxWaiting)
                 return;
 
-            var excess = _waiting.Skip(settings.MaxWaiting);
-            _waiting = new(_waiting.Take(settings.MaxWaiting));
+            var excess = _waiting.Skip(MaxWaiting);
+            _waiting = new(_waiting.Take(MaxWaiting));
             foreach (var (publication, _) in excess)
                 publication.Fail(Busy());
         }
@@ -97,6 +102,7 @@ internal sealed class PublishQueue(PublishSettings settings)
         lock (_lock)
         {
             _isPaused = isPaused;
+            _backlog = _waiting.Count;
             _expiry?.Dispose();
             _expiry = ExpireAfter(settings.MaxWait);
             _idlePeer?.Tell(Filled.Instance, ActorRefs.NoSender);
@@ -120,7 +126,7 @@ internal sealed class PublishQueue(PublishSettings settings)
         if (_closedBecause is not null || IsLeaving)
             return new PeerUnavailableException(_closedBecause ?? "The peer is leaving its network, and takes no more messages.");
 
-        return publication.IsPatient || _waiting.Count - settings.MaxWaiting < (_isHeldBack ? 0 : Burst) ? null : Busy();
+        return publication.IsPatient || _waiting.Count - MaxWaiting < (_isHeldBack ? 0 : Burst) ? null : Busy();
     }
 
     /// <summary>The timer is not the actor's, so that callers also hear from a peer that is stuck.</summary>

@@ -77,7 +77,7 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
     /// <summary>Gives the links what has its number, without waiting for the stream. If that sends its pack too, receivers drop the copy.</summary>
     public void SendAtOnce(Instant now)
     {
-        if (_lastNotice is null)
+        if (_stream is not null && _lastNotice is null)
             _pack.Copies.ForEach(copy => output.Send(copy.Link.Remote, copy.Frame));
 
         peer.SendPack(now, output);

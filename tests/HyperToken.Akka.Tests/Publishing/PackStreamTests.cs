@@ -75,6 +75,26 @@ public sealed class PackStreamTests() : LiveTestKit("hypertoken { strategy = nai
         Assert.Equal([1, 2], _link.Packs);
     }
 
+    [Fact]
+    public async Task What_has_gathered_while_the_peer_joined_should_not_be_refused_as_busy()
+    {
+        var peer = await StartPeerAsync(0);
+        var joined = new TaskCompletionSource();
+        _ = peer.HoldBroadcastsAsync(joined.Task);
+        var calls = Enumerable.Range(0, 1_000).Select(_ => peer.BroadcastAsync("line", default)).ToArray();
+        _link.IsFull = true;
+        peer.Actor.Tell(new PeerActor.LinkUp(_link));
+        await peer.InspectAsync();
+
+        joined.SetResult();
+        await calls[0].WaitAsync(Patience);
+        await peer.InspectAsync();
+        _link.IsFull = false;
+        await Task.WhenAll(calls).WaitAsync(Patience);
+
+        Assert.Equal(calls.Length, _link.Packs.Sum());
+    }
+
     private async Task<HyperTokenPeer> StartWithFullLinkAsync()
     {
         var peer = await StartPeerAsync(0);

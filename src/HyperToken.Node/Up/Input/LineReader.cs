@@ -1,5 +1,6 @@
 using System.Text;
 using System.Threading.Channels;
+using HyperToken.Links;
 using HyperToken.Seeds;
 using HyperToken.UserInput;
 
@@ -13,7 +14,8 @@ internal sealed class LineReader : ILineSource
 {
     private const int ReadAhead = 64;
     private const int ReadAheadBytes = 16 << 20;
-    private readonly Channel<(string? Line, string? Problem)> _lines;
+    private readonly Channel<(string? Line, string? Problem)> _lines = Channel.CreateUnbounded<(string?, string?)>();
+    private readonly ReadCredit _ahead = new(ReadAhead, ReadAheadBytes);
     private readonly int _maxBytes;
 
     /// <param name="source">The file or pipe.</param>
@@ -32,7 +34,6 @@ internal sealed class LineReader : ILineSource
     private LineReader(TextLines lines, int maxBytes)
     {
         _maxBytes = maxBytes;
-        _lines = Channel.CreateBounded<(string? Line, string? Problem)>(Math.Clamp(ReadAheadBytes / maxBytes, 1, ReadAhead));
         new Thread(() => ReadAll(lines)) { IsBackground = true, Name = "lines" }.Start();
     }
 
@@ -43,6 +44,7 @@ internal sealed class LineReader : ILineSource
             if (!await _lines.Reader.WaitToReadAsync(stop) || !_lines.Reader.TryRead(out var next))
                 return null;
 
+            _ahead.Give(next.Line?.Length ?? 0);
             return next.Line ?? throw new InputLineException(next.Problem!);
         }
         catch (OperationCanceledException)
@@ -82,8 +84,8 @@ internal sealed class LineReader : ILineSource
 
     private void Add((string? Line, string? Problem) next)
     {
-        while (!_lines.Writer.TryWrite(next))
-            _lines.Writer.WaitToWriteAsync().AsTask().Wait();
+        _ahead.TakeAsync(next.Line?.Length ?? 0).AsTask().Wait();
+        _lines.Writer.TryWrite(next);
     }
 
     private string? ProblemOf(string line, bool isCut)
