@@ -33,6 +33,8 @@ internal static class AddressFile
         {
             if (File.Exists(draft))
                 File.Delete(draft);
+            if (IsDiskFull(refused))
+                throw;
 
             // A file that is mounted by itself, or lies in a read-only folder, can only be overwritten. Cut it last, or a full disk would leave it empty.
             using var file = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write);
@@ -40,6 +42,9 @@ internal static class AddressFile
             RandomAccess.SetLength(file, content.Length);
         }
     }
+
+    /// <summary>.NET has no exception for it: these are ENOSPC and ERROR_DISK_FULL.</summary>
+    private static bool IsDiskFull(Exception failure) => failure.HResult is 28 or unchecked((int)0x80070070);
 
     private static AddressList Read(string path)
     {
