@@ -33,7 +33,7 @@ internal sealed class PackStream
 
     private void Tell(object message) => _peer.Tell(message, ActorRefs.NoSender);
 
-    /// <summary>What a stream tells its peer. One that was replaced may still have notices in the mailbox.</summary>
+    /// <summary>A message from a stream to its peer. A replaced stream may still have notices in the mailbox.</summary>
     internal abstract record Notice(PackStream From) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
     /// <summary>The links have room for one more pack.</summary>

@@ -37,7 +37,7 @@ internal sealed class PublishQueue(PublishSettings settings)
         }
     }
 
-    /// <summary>What has gathered during a pause does not count while the peer works it off.</summary>
+    /// <summary>Publications that gathered during a pause do not count while the peer works them off.</summary>
     private int MaxWaiting => (int)Math.Min(int.MaxValue, (long)settings.MaxWaiting + _backlog);
 
     /// <summary>Adds a publication, or fails it.</summary>

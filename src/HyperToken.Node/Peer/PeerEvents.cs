@@ -40,7 +40,7 @@ internal sealed record SeedFailedEvent(string Message, double RetrySeconds, bool
 /// <summary>The peer has received a message.</summary>
 internal sealed record PeerMessageEvent(string From, string Type, string Text, int Hops, bool IsDirect) : ProgramEvent("message")
 {
-    /// <summary>What relays take from their clients by default.</summary>
+    /// <summary>Relays accept messages of this length from their clients by default.</summary>
     private const int MaxUnpackedBytes = 16 << 20;
 
     public static PeerMessageEvent Of(MessageReceived message) => new(

@@ -13,7 +13,7 @@ internal sealed record SimulateSettings
     /// <summary>The title of the tables; null for none.</summary>
     public string? Title { get; init; }
 
-    /// <summary>What is wrong with a scenario that runs nevertheless; null if nothing is.</summary>
+    /// <summary>Describes a fault of a scenario that runs nevertheless; null if it has none.</summary>
     public string? ScenarioWarning { get; init; }
 
     /// <summary>How results are printed.</summary>

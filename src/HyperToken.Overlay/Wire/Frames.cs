@@ -22,12 +22,12 @@ public sealed record HelloFrame(Contact Contact) : Frame
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.Hello;
 
-    /// <summary>What the sender takes over this link.</summary>
+    /// <summary>The additions to version 1 that the sender accepts over this link.</summary>
     internal LinkAbilities Abilities { get; init; }
 }
 
 /// <summary>
-/// What a peer takes over a link beyond the frames of version 1. Its contact record cannot say so: older peers pass records on
+/// The additions to version 1 that a peer accepts over a link. Its contact record cannot say so: older peers pass records on
 /// without the fields that they do not know. The values are on the wire.
 /// </summary>
 [Flags]

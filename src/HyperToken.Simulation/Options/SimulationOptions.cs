@@ -39,7 +39,7 @@ public sealed record SimulationOptions
     public int Broadcasts { get; init; } = 20;
 
     /// <summary>
-    /// The number of random peers that make all broadcasts, or null if any peer may. What one peer publishes in quick succession
+    /// The number of random peers that make all broadcasts, or null if any peer may. A burst of messages from one peer
     /// travels along trees in packs.
     /// </summary>
     public int? Publishers { get; init; }

@@ -3,7 +3,7 @@ using HyperToken.Seeds;
 
 namespace HyperToken.Relay.Tests.Overlay;
 
-/// <summary>What the status of a network says when it is first asked after the trouble began.</summary>
+/// <summary>Checks the status of a network when it is first asked after the trouble began.</summary>
 public sealed class LostPeerTests
 {
     [Fact]
