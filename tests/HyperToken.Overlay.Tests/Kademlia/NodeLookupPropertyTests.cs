@@ -8,8 +8,8 @@ public sealed class NodeLookupPropertyTests
 {
     [Property]
     public void A_lookup_should_find_the_closest_living_whatever_the_others_do(ulong seed) =>
-        new HostileNetwork(seed, withLiars: false).Run();
+        new CheckedLookup(seed, withLiars: false).Run();
 
     [Property]
-    public void A_lookup_should_keep_its_bounds_among_liars(ulong seed) => new HostileNetwork(seed, withLiars: true).Run();
+    public void A_lookup_should_keep_its_bounds_among_liars(ulong seed) => new CheckedLookup(seed, withLiars: true).Run();
 }

@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Relaying;
+using HyperToken.Overlay.Tests.Support;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 
@@ -12,7 +13,7 @@ public sealed class ClaimRequestTests : IDisposable
 {
     private static readonly PeerId Coin = Claim.KeyOf("coin 1");
 
-    private readonly RelayNetwork _network = new();
+    private readonly VirtualNetwork _network = VirtualNetwork.ForRelays();
     private readonly RelayMachine _relay;
     private readonly KeyPair _alice = KeyPair.Generate();
 

@@ -1,13 +1,14 @@
 using System.Text;
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Relaying;
+using HyperToken.Overlay.Tests.Support;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 
 /// <summary>Clients that come and go together.</summary>
 public sealed class CrowdTests
 {
-    private readonly RelayMachine _relay = new RelayNetwork().Start(1);
+    private readonly RelayMachine _relay = VirtualNetwork.ForRelays().Start(1);
 
     [Fact]
     public void Clients_that_come_together_should_each_hear_of_every_other_one_once()

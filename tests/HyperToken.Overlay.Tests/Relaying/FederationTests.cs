@@ -3,6 +3,7 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Relaying;
+using HyperToken.Overlay.Tests.Support;
 using HyperToken.Overlay.Wire.Messages;
 using static HyperToken.Overlay.Tests.Relaying.RelayComponentTests;
 
@@ -12,7 +13,7 @@ namespace HyperToken.Overlay.Tests.Relaying;
 public sealed class FederationTests
 {
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(300);
-    private readonly RelayNetwork _network = new();
+    private readonly VirtualNetwork _network = VirtualNetwork.ForRelays();
 
     [Fact]
     public void Clients_hear_of_those_at_other_relays()
@@ -50,7 +51,7 @@ public sealed class FederationTests
     [InlineData(3)]
     public void Of_a_relay_with_too_many_clients_some_are_remembered_and_its_roster_is_asked_for_once(int maxRemoteClients)
     {
-        var network = new RelayNetwork(settings: new RelaySettings { MaxRemoteClients = maxRemoteClients });
+        var network = VirtualNetwork.ForRelays(settings: new RelaySettings { MaxRemoteClients = maxRemoteClients });
         var x = network.Start(0);
         for (var i = 0; i < 5; i++)
             x.Connect();
@@ -161,7 +162,7 @@ public sealed class FederationTests
     [Fact]
     public void A_message_that_is_too_long_for_other_relays_is_refused_and_holds_up_nobody()
     {
-        var network = new RelayNetwork(settings: new RelaySettings { MaxPayloadBytes = 1024 });
+        var network = VirtualNetwork.ForRelays(settings: new RelaySettings { MaxPayloadBytes = 1024 });
         var (x, y) = (network.Start(0), network.Start(1));
         var (a, b, c) = (x.Connect(), y.Connect(), x.Connect());
         network.RunFor(TimeSpan.FromSeconds(2));
@@ -183,7 +184,7 @@ public sealed class FederationTests
     [Fact]
     public void A_message_that_is_longer_than_all_that_may_wait_for_a_relay_should_arrive_after_earlier_ones()
     {
-        var network = new RelayNetwork(settings: new RelaySettings { MaxWaitingBytes = 1024 });
+        var network = VirtualNetwork.ForRelays(settings: new RelaySettings { MaxWaitingBytes = 1024 });
         var (a, b) = (network.Start(0).Connect(), network.Start(1).Connect());
         network.RunFor(TimeSpan.FromSeconds(2));
         b.Take();
@@ -202,7 +203,7 @@ public sealed class FederationTests
     [Fact]
     public void A_message_that_is_too_long_for_a_relay_not_known_yet_should_be_refused_and_counted()
     {
-        var x = new RelayNetwork(settings: new RelaySettings { MaxPayloadBytes = 1024 }).Start(0);
+        var x = VirtualNetwork.ForRelays(settings: new RelaySettings { MaxPayloadBytes = 1024 }).Start(0);
         var a = x.Connect();
         a.Take();
 
@@ -217,7 +218,7 @@ public sealed class FederationTests
     {
         for (ulong seed = 1; seed <= 20; seed++)
         {
-            var network = new RelayNetwork(seed);
+            var network = VirtualNetwork.ForRelays(seed);
             var (x, y) = (network.Start(0), network.Start(1));
             var (a, b) = (x.Connect(), y.Connect());
             network.RunFor(TimeSpan.FromSeconds(2));
@@ -241,7 +242,7 @@ public sealed class FederationTests
     {
         for (ulong seed = 1; seed <= 50; seed++)
         {
-            var network = new RelayNetwork(seed);
+            var network = VirtualNetwork.ForRelays(seed);
             var (x, y) = (network.Start(0), network.Start(1));
             var b = y.Connect();
             network.RunFor(TimeSpan.FromSeconds(2));
@@ -373,7 +374,7 @@ public sealed class FederationTests
     [Fact]
     public void Above_the_limit_clients_hear_of_those_at_their_own_relay_only()
     {
-        var network = new RelayNetwork(settings: new RelaySettings { MaxPresence = 3 });
+        var network = VirtualNetwork.ForRelays(settings: new RelaySettings { MaxPresence = 3 });
         var (x, y) = (network.Start(0), network.Start(1));
         var a = x.Connect();
         var others = Enumerable.Range(0, 5).Select(_ => y.Connect()).ToArray();
@@ -391,7 +392,7 @@ public sealed class FederationTests
     [Fact]
     public void Whether_clients_hear_of_one_at_another_relay_is_decided_when_it_comes()
     {
-        var network = new RelayNetwork(settings: new RelaySettings { MaxPresence = 2 });
+        var network = VirtualNetwork.ForRelays(settings: new RelaySettings { MaxPresence = 2 });
         var (x, y) = (network.Start(0), network.Start(1));
         var a = x.Connect();
         var told = y.Connect();

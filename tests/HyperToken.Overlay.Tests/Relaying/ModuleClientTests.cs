@@ -1,5 +1,6 @@
 using System.Text.Json;
 using HyperToken.Overlay.Relaying;
+using HyperToken.Overlay.Tests.Support;
 using static HyperToken.Overlay.Tests.Relaying.RelayComponentTests;
 
 namespace HyperToken.Overlay.Tests.Relaying;
@@ -19,7 +20,7 @@ public sealed class ModuleClientTests
         ,"iceServers":[{"urls":["stun:s.example"]}],"rateLimit":{"maxMessages":100,"windowMs":1000}}
         """;
 
-    private readonly RelayNetwork _network = new(settings: Settings);
+    private readonly VirtualNetwork _network = VirtualNetwork.ForRelays(settings: Settings);
     private readonly RelayMachine _relay;
 
     public ModuleClientTests() => _relay = _network.Start(0);
@@ -35,7 +36,7 @@ public sealed class ModuleClientTests
     [Fact]
     public void The_welcome_says_that_there_is_no_limit()
     {
-        var client = new RelayNetwork().Start(0).ConnectModule();
+        var client = VirtualNetwork.ForRelays().Start(0).ConnectModule();
 
         Assert.Equal([$$"""{"type":"welcome","peerId":"{{client.Id}}","clientCount":1,"rateLimit":null}"""], client.Take());
     }
@@ -85,7 +86,7 @@ public sealed class ModuleClientTests
     public void Fresh_credentials_for_TURN_follow_the_clock()
     {
         var ice = new IceSettings { Servers = ["turn:t.example"], TurnSecret = "north-of-sixteen-letters", TurnLifetime = TimeSpan.FromHours(1) };
-        var network = new RelayNetwork(settings: new RelaySettings { Ice = ice });
+        var network = VirtualNetwork.ForRelays(settings: new RelaySettings { Ice = ice });
         var relay = network.Start(0);
         relay.Component.TimeOrigin = DateTimeOffset.FromUnixTimeSeconds(1_000_000);
         var client = relay.ConnectModule();

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using HyperToken.Overlay.Tests.Support;
 using static HyperToken.Overlay.Tests.Relaying.RelayComponentTests;
 
 namespace HyperToken.Overlay.Tests.Relaying;
@@ -33,7 +34,7 @@ public sealed partial class OneNetworkTests
     /// <summary>Eight people who come and go, talk, and create and enter rooms.</summary>
     private sealed partial class Scene
     {
-        private readonly RelayNetwork _network = new();
+        private readonly VirtualNetwork _network = VirtualNetwork.ForRelays();
         private readonly RelayMachine[] _relays;
         private readonly FakeClient?[] _people = new FakeClient?[8];
         private readonly Dictionary<string, string> _names = [];

@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Relaying;
+using HyperToken.Overlay.Tests.Support;
 using static HyperToken.Overlay.Tests.Relaying.RelayComponentTests;
 
 namespace HyperToken.Overlay.Tests.Relaying;
@@ -76,14 +77,14 @@ public sealed class OvertakingTests
         Assert.Equal([Left(a)], b.Take().Where(message => !message.Contains("p2p", StringComparison.Ordinal)));
     });
 
-    private static void ForManySeeds(Action<RelayNetwork> play, RelaySettings? settings = null)
+    private static void ForManySeeds(Action<VirtualNetwork> play, RelaySettings? settings = null)
     {
         for (ulong seed = 1; seed <= 50; seed++)
-            play(new RelayNetwork(seed, settings));
+            play(VirtualNetwork.ForRelays(seed, settings));
     }
 
     /// <summary>Brings two clients of different relays together in a room.</summary>
-    private static (FakeClient Speaker, FakeClient Listener, string Code) MeetInRoom(RelayNetwork network)
+    private static (FakeClient Speaker, FakeClient Listener, string Code) MeetInRoom(VirtualNetwork network)
     {
         var (a, b) = (network.Start(0).Connect(), network.Start(1).Connect());
         network.RunFor(Settled);

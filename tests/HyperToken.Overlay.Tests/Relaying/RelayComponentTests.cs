@@ -1,12 +1,13 @@
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Relaying;
+using HyperToken.Overlay.Tests.Support;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 
 /// <summary>A single relay, as described in docs/protocol.md.</summary>
 public sealed class RelayComponentTests
 {
-    private readonly RelayMachine _relay = new RelayNetwork().Start(0);
+    private readonly RelayMachine _relay = VirtualNetwork.ForRelays().Start(0);
 
     [Fact]
     public void A_newcomer_is_welcomed_and_told_of_the_others_and_they_of_it()
@@ -94,7 +95,7 @@ public sealed class RelayComponentTests
     {
         foreach (var codec in new[] { MessageFormat.Json, MessageFormat.Binary })
         {
-            var relay = new RelayNetwork(settings: new RelaySettings { Codec = codec }).Start(0);
+            var relay = VirtualNetwork.ForRelays(settings: new RelaySettings { Codec = codec }).Start(0);
             var (a, b) = (relay.Connect(), relay.Connect());
             a.Take();
             a.Formats.Clear();
@@ -150,7 +151,7 @@ public sealed class RelayComponentTests
     [Fact]
     public void Without_rooms_messages_about_them_are_like_any_other()
     {
-        var relay = new RelayNetwork(settings: new RelaySettings { HasRooms = false }).Start(0);
+        var relay = VirtualNetwork.ForRelays(settings: new RelaySettings { HasRooms = false }).Start(0);
         var (a, b) = (relay.Connect(), relay.Connect());
         b.Take();
 

@@ -3,19 +3,20 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Relaying;
+using HyperToken.Overlay.Tests.Support;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 
-/// <summary>One relay in a <see cref="RelayNetwork"/>. It passes everything it publishes to the network.</summary>
-internal sealed class RelayMachine : IRelayOutput
+/// <summary>One relay in a <see cref="VirtualNetwork"/>. It passes everything it publishes to the network.</summary>
+internal sealed class RelayMachine : IRelayOutput, VirtualNetwork.IPolled
 {
-    private readonly RelayNetwork _network;
+    private readonly VirtualNetwork _network;
     private readonly RandomSource _secrets;
     private readonly ulong _incarnation;
     private ulong _sequence;
     private ulong _directSequence = EnvelopeBody.FirstDirectSequence - 1;
 
-    public RelayMachine(RelayNetwork network, PeerId id, RelaySettings settings, ulong incarnation = 1)
+    public RelayMachine(VirtualNetwork network, PeerId id, RelaySettings settings, ulong incarnation = 1)
     {
         _network = network;
         _incarnation = incarnation;
@@ -29,6 +30,12 @@ internal sealed class RelayMachine : IRelayOutput
     public RelayComponent Component { get; }
 
     public Instant Now => _network.Now;
+
+    public Instant NextDeadline => Component.NextDeadline;
+
+    public void Advance() => Component.Advance(Now, this);
+
+    public void Hear(EnvelopeBody message) => IfAlive(() => Component.Hear(message, Now, this));
 
     public FakeClient Connect(string? session = null) => new(this, session);
 
@@ -44,7 +51,14 @@ internal sealed class RelayMachine : IRelayOutput
     public void Send(PeerId to, ReadOnlyMemory<byte> payload)
     {
         SentToRelays++;
-        _network.Send(this, new EnvelopeBody(Id, _incarnation, ++_directSequence, 0, RelayComponent.MessageType, payload.ToArray(), to));
+        var message = new EnvelopeBody(Id, _incarnation, ++_directSequence, 0, RelayComponent.MessageType, payload.ToArray(), to);
+        var receiver = _network.Relays.FirstOrDefault(relay => relay.Id == to);
+        var arrives = receiver is not null && !_network.Loses();
+        if (arrives)
+            _network.Carry(() => receiver!.Hear(message));
+
+        var isAcknowledged = arrives && !_network.Loses();
+        _network.After(2 * _network.Latency, () => IfAlive(() => Component.Sent(to, isAcknowledged, Now, this)));
     }
 
     public List<string> SentToPeers { get; } = [];
@@ -52,7 +66,12 @@ internal sealed class RelayMachine : IRelayOutput
     public void SendFor(string clientId, PeerId to, string type, ReadOnlyMemory<byte> payload) =>
         SentToPeers.Add($"{clientId} to {to}: {type} {Encoding.UTF8.GetString(payload.Span)}");
 
-    public void Find(PeerId target) => _network.Find(this, target);
+    public void Find(PeerId target)
+    {
+        var others = _network.Relays.Where(relay => relay != this).Select(relay => new Contact(relay.Id));
+        var closest = others.OrderBy(contact => contact.Id.DistanceTo(target)).ToArray();
+        _network.Carry(() => IfAlive(() => Component.Found(target, closest, Now, this)));
+    }
 
     /// <summary>What the relay has asked the keepers of claims.</summary>
     public List<(ulong Number, PeerId Key, Claim? Claim)> AskedKeepers { get; } = [];
@@ -61,5 +80,11 @@ internal sealed class RelayMachine : IRelayOutput
     {
         AskedKeepers.Add((number, key, claim));
         return true;
+    }
+
+    private void IfAlive(Action action)
+    {
+        if (_network.Polled.Contains(this))
+            action();
     }
 }

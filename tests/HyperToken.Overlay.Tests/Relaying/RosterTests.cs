@@ -2,6 +2,7 @@ using Google.Protobuf;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Relaying;
+using HyperToken.Overlay.Tests.Support;
 using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Tests.Relaying;
@@ -15,7 +16,7 @@ public sealed class RosterTests
 
     public RosterTests()
     {
-        _relay = new RelayNetwork(settings: new RelaySettings { MaxRemoteClients = 2 }).Start(0);
+        _relay = VirtualNetwork.ForRelays(settings: new RelaySettings { MaxRemoteClients = 2 }).Start(0);
         _client = _relay.Connect();
         _client.Take();
     }

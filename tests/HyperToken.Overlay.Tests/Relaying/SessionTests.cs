@@ -1,11 +1,12 @@
 using HyperToken.Overlay.Relaying;
+using HyperToken.Overlay.Tests.Support;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 
 /// <summary>Clients that come back after their connection broke.</summary>
 public sealed class SessionTests
 {
-    private readonly RelayNetwork _network = new();
+    private readonly VirtualNetwork _network = VirtualNetwork.ForRelays();
     private readonly RelayMachine _relay;
     private readonly FakeClient _witness;
 
@@ -62,7 +63,7 @@ public sealed class SessionTests
     [InlineData("session", 0)]
     public void Without_a_session_or_a_time_limit_a_client_has_left_at_once(string? session, int limit)
     {
-        var relay = new RelayNetwork(settings: new RelaySettings { ResumeLimit = TimeSpan.FromSeconds(limit) }).Start(0);
+        var relay = VirtualNetwork.ForRelays(settings: new RelaySettings { ResumeLimit = TimeSpan.FromSeconds(limit) }).Start(0);
         var (witness, lost) = (relay.Connect(), relay.Connect(session));
         witness.Take();
         lost.Lose();
@@ -102,7 +103,7 @@ public sealed class SessionTests
     [Fact]
     public void A_welcome_names_relays_that_have_an_address()
     {
-        var network = new RelayNetwork(settings: new RelaySettings { Address = "wss://relay.example" });
+        var network = VirtualNetwork.ForRelays(settings: new RelaySettings { Address = "wss://relay.example" });
         var (first, _) = (network.Start(0), network.Start(1));
         network.RunFor(TimeSpan.FromSeconds(2));
         Assert.EndsWith(",\"relays\":[\"wss://relay.example\"]}", first.Connect().Take()[0], StringComparison.Ordinal);

@@ -1,33 +1,37 @@
-using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Strategy;
-using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Tests.Support;
 
-/// <summary>Whole peers in virtual time and in one thread. Every frame is encoded, delayed, possibly lost, and decoded.</summary>
-internal sealed class VirtualNetwork : VirtualTime
+/// <summary>
+/// A network in virtual time. The simulator's calendar keeps and orders the events. They run one at a time in the caller's thread,
+/// so a test can stop after any of them.
+/// </summary>
+internal sealed partial class VirtualNetwork(PeerSettings? settings = null, ulong seed = 1)
 {
-    private readonly Dictionary<PeerId, VirtualNode> _nodes = [];
+    private static readonly TimeSpan Patience = TimeSpan.FromHours(2);
+    private readonly EventQueue _events = new();
     private Instant _freeAt;
 
-    public VirtualNetwork(PeerSettings? settings = null, ulong seed = 1)
+    /// <summary>A member that schedules no timers, because tests call it directly. The network reads its deadline before each step.</summary>
+    public interface IPolled
     {
-        Settings = settings ?? new PeerSettings();
-        Random = new RandomSource(seed);
-        Seed = seed;
+        Instant NextDeadline { get; }
+
+        void Advance();
     }
 
-    public ulong Seed { get; }
+    public Instant Now { get; private set; }
 
-    public PeerSettings Settings { get; }
+    public ulong Seed { get; } = seed;
 
-    public RandomSource Random { get; }
+    public RandomSource Random { get; } = new(seed);
 
-    public List<VirtualNode> Nodes { get; } = [];
+    public List<IPolled> Polled { get; } = [];
 
-    public IEnumerable<VirtualNode> Alive => Nodes.Where(node => node.IsAlive);
+    /// <summary>The longest time that a message takes. Each takes a random multiple of <see cref="LatencyStep"/>.</summary>
+    public TimeSpan Latency { get; set; } = TimeSpan.FromMilliseconds(9);
+
+    public TimeSpan LatencyStep { get; init; } = TimeSpan.FromMilliseconds(1);
 
     /// <summary>The percentage of frames that are lost.</summary>
     public int LossPercent { get; set; }
@@ -40,53 +44,6 @@ internal sealed class VirtualNetwork : VirtualTime
 
     /// <summary>Whether two peers can exchange frames. All other frames are lost.</summary>
     public Func<VirtualNode, VirtualNode, bool> CanReach { get; set; } = static (_, _) => true;
-
-    /// <summary>Called for each message that a peer delivers to its application.</summary>
-    public Action<VirtualNode, EnvelopeBody>? Delivered { get; set; }
-
-    /// <summary>Called for each frame that a peer sends.</summary>
-    public Action<Contact, Frame>? Sent { get; set; }
-
-    public VirtualNode Find(in PeerId id) => _nodes[id];
-
-    /// <param name="settings">The peer's settings, or null for those of the network.</param>
-    /// <param name="abilities">The abilities in its contact record.</param>
-    /// <param name="id">The peer's id, or null for a random one.</param>
-    public VirtualNode Add(PeerSettings? settings = null, PlanSet abilities = PlanSet.All, PeerId? id = null)
-    {
-        var node = new VirtualNode(this, Nodes.Count, settings ?? Settings, abilities, id);
-        Nodes.Add(node);
-        _nodes.Add(node.Id, node);
-        return node;
-    }
-
-    /// <summary>Starts peer 0, then the others at a fixed rate. Each of them knows only peer 0. Returns once all have joined.</summary>
-    public void JoinAll(int peers, TimeSpan every, Func<int, PlanSet>? abilitiesOf = null)
-    {
-        var joining = Enumerable.Range(0, peers).Select(index => Add(abilities: abilitiesOf?.Invoke(index) ?? PlanSet.All)).ToList();
-        for (var i = 0; i < peers; i++)
-        {
-            var node = joining[i];
-            Contact[] seeds = i == 0 ? [] : [joining[0].Contact];
-            After(i * every, () => node.Do(peer => peer.Join(seeds, Now)));
-        }
-
-        foreach (var node in joining)
-            RunUntil(node.Has<JoinCompleted>);
-    }
-
-    /// <summary>Runs one lookup to its end and returns the ids that it found.</summary>
-    public IEnumerable<PeerId> Lookup(VirtualNode asker, PeerId target)
-    {
-        asker.Forget();
-        asker.Do(peer => peer.FindNode(target, Now));
-        RunUntil(asker.Has<LookupCompleted>);
-        return asker.Last<LookupCompleted>().Result.Closest.Select(contact => contact.Id);
-    }
-
-    /// <summary>Returns the live peers that are really closest to a target, without the searching one, by sorting all peers.</summary>
-    public IEnumerable<PeerId> TrueClosest(VirtualNode asker, PeerId target, int count) =>
-        Alive.Where(node => node != asker).Select(node => node.Id).OrderBy(id => target.DistanceTo(id)).Take(count);
 
     /// <summary>The time that new work has to wait.</summary>
     public TimeSpan Backlog => _freeAt > Now ? _freeAt - Now : TimeSpan.Zero;
@@ -102,5 +59,71 @@ internal sealed class VirtualNetwork : VirtualTime
 
         _freeAt = (_freeAt > Now ? _freeAt : Now) + Cost;
         After(_freeAt - Now, action);
+    }
+
+    /// <summary>Draws whether the next message is lost.</summary>
+    public bool Loses() => Random.Next(100) < LossPercent;
+
+    /// <summary>Draws the time that a message takes.</summary>
+    public TimeSpan Delay() => LatencyStep * (1 + Random.Next((int)(Latency / LatencyStep)));
+
+    /// <summary>Lets a message arrive after its delay, once the machine has time for it.</summary>
+    public void Carry(Action arrive) => After(Delay(), () => Work(arrive));
+
+    /// <summary>Schedules an action. Actions for the same time run in the order of these calls, and before a polled deadline.</summary>
+    public void After(TimeSpan delay, Action action) => _events.Add(Now + delay, action);
+
+    public void RunFor(TimeSpan span)
+    {
+        var end = Now + span;
+        while (TryStep(end))
+        {
+        }
+
+        Now = end;
+    }
+
+    public void RunUntil(Func<bool> condition)
+    {
+        var end = Now + Patience;
+        while (!condition())
+            Assert.True(TryStep(end), "The condition did not hold within two hours of virtual time.");
+    }
+
+    /// <summary>
+    /// Runs until an expensive condition holds. It is checked every five virtual seconds. Returns the time that this took.
+    /// </summary>
+    public TimeSpan RunUntilSettled(Func<bool> condition)
+    {
+        var began = Now;
+        while (!condition())
+        {
+            Assert.True(Now - began < TimeSpan.FromHours(1), "The condition did not hold within an hour of virtual time.");
+            RunFor(TimeSpan.FromSeconds(5));
+        }
+
+        return Now - began;
+    }
+
+    /// <summary>Runs the next event or deadline, unless it comes after <paramref name="end"/>.</summary>
+    public bool TryStep(Instant end)
+    {
+        var deadline = Polled.Count == 0 ? Instant.Never : Polled.Min(member => member.NextDeadline);
+        if (deadline < Now)
+            deadline = Now;
+
+        if (_events.Take(until: Instant.Min(deadline, end)) is var (time, action))
+        {
+            Now = time;
+            action();
+            return true;
+        }
+
+        if (deadline > end)
+            return false;
+
+        Now = deadline;
+        Polled.First(member => member.NextDeadline <= Now).Advance();
+        return true;
     }
 }

@@ -7,7 +7,7 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Tests.Support;
 
-/// <summary>One peer of a <see cref="VirtualNetwork"/>, with its links and its timer.</summary>
+/// <summary>One peer of a <see cref="VirtualNetwork"/>, with its links and its timer. Every frame is encoded and decoded.</summary>
 internal sealed class VirtualNode : IPeerOutput
 {
     private const int MostTicksAtOnce = 100;
@@ -56,7 +56,7 @@ internal sealed class VirtualNode : IPeerOutput
     {
         IsAlive = false;
         foreach (var other in _network.Alive.Where(other => other.Peer.Peer.Neighbours.HasLink(Id)))
-            _network.After(Delay(), () => other.Do(peer => peer.Handle(new LinkClosed(Contact, Lost: true), _network.Now)));
+            _network.After(_network.Delay(), () => other.Do(peer => peer.Handle(new LinkClosed(Contact, Lost: true), _network.Now)));
     }
 
     /// <summary>Whether the application has received such a signal since <see cref="Forget"/>.</summary>
@@ -95,14 +95,14 @@ internal sealed class VirtualNode : IPeerOutput
         if (frame is FindNodeFrame or FindClaimsFrame or KeepClaimFrame)
             Asked?.Add(to.Id);
 
-        if (_network.Random.Next(100) < _network.LossPercent)
+        if (_network.Loses())
             return;
 
         if (HasNoLink(to.Id) && _network.Find(to.Id).IsAlive)
             Peer.Handle(new LinkOpened(to), _network.Now);
 
         var encoded = FrameCodec.Encode(frame);
-        _network.After(Delay(), () => _network.Work(() => Arrive(to, frame, encoded)));
+        _network.Carry(() => Arrive(to, frame, encoded));
     }
 
     public void Signal(PeerSignal signal)
@@ -122,8 +122,6 @@ internal sealed class VirtualNode : IPeerOutput
 
     private LocalPeer Start() => new(
         _first, _settings, ++_incarnation, new RandomSource(_seed + _incarnation - 1), _network.Now, this, memory: _memory);
-
-    private TimeSpan Delay() => TimeSpan.FromMilliseconds(1 + _network.Random.Next(9));
 
     private void Link(Contact contact)
     {

@@ -5,12 +5,13 @@ using HyperToken.Overlay.Tests.Support;
 namespace HyperToken.Overlay.Tests.Kademlia;
 
 /// <summary>
-/// Peers that a lookup can query: some answer honestly, some late, some never, some refuse and some lie. The class runs a
-/// lookup in virtual time and checks its guarantees after every step.
+/// Runs a lookup in a <see cref="VirtualNetwork"/> and checks its guarantees after every step. Some peers answer honestly, some late,
+/// some never, some refuse and some lie.
 /// </summary>
-internal sealed class HostileNetwork : VirtualTime
+internal sealed class CheckedLookup : VirtualNetwork.IPolled
 {
     private const int Peers = 120;
+    private readonly VirtualNetwork _network = new();
     private readonly RandomSource _random;
     private readonly KademliaSettings _settings;
     private readonly int _width;
@@ -23,7 +24,7 @@ internal sealed class HostileNetwork : VirtualTime
     private readonly NodeLookup _lookup;
     private Instant? _gaveUpAt;
 
-    public HostileNetwork(ulong seed, bool withLiars)
+    public CheckedLookup(ulong seed, bool withLiars)
     {
         _random = new RandomSource(seed);
         _settings = new KademliaSettings(K: 1 + _random.Next(8), Alpha: 1 + _random.Next(4))
@@ -45,6 +46,7 @@ internal sealed class HostileNetwork : VirtualTime
         var seeds = Sample(1 + _random.Next(5)).Append(new Contact(Self)).ToList();
         Hear(seeds);
         _lookup = new NodeLookup(Self, Target, _width, _settings.Alpha, _settings, seeds);
+        _network.Polled.Add(this);
     }
 
     /// <summary>How a peer answers. Late answers arrive after the time-out but before the query is given up.</summary>
@@ -62,7 +64,9 @@ internal sealed class HostileNetwork : VirtualTime
 
     public PeerId Target { get; }
 
-    protected override Instant NextDeadline => _lookup.NextDeadline;
+    public Instant NextDeadline => _lookup.NextDeadline;
+
+    private Instant Now => _network.Now;
 
     public void Run()
     {
@@ -73,14 +77,14 @@ internal sealed class HostileNetwork : VirtualTime
             if (_random.Next(5) == 0)
                 Disturb();
 
-            Assert.True(TryStep(Now + _settings.QueryGiveUp), "The lookup waits without a deadline.");
+            Assert.True(_network.TryStep(Now + _settings.QueryGiveUp), "The lookup waits without a deadline.");
             Ask();
         }
 
         AssertResult();
     }
 
-    protected override void Advance()
+    public void Advance()
     {
         Assert.True(_gaveUpAt != Now, "A deadline that has been met comes again.");
         var givenUp = new List<Contact>();
@@ -124,7 +128,7 @@ internal sealed class HostileNetwork : VirtualTime
             _ => (false, 1 + _random.Next(99)),
         };
         if (millis >= 0)
-            After(TimeSpan.FromMilliseconds(millis), () => DeliverReply(contact, refuses));
+            _network.After(TimeSpan.FromMilliseconds(millis), () => DeliverReply(contact, refuses));
     }
 
     private void DeliverReply(Contact from, bool refuses)
