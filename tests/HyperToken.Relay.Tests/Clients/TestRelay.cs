@@ -1,6 +1,5 @@
 using System.Net;
 using Akka.Actor;
-using HyperToken.Node.Tests;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Relay.Clients;

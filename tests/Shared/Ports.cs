@@ -1,37 +1,48 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace HyperToken.Node.Tests;
+namespace HyperToken.Tests.Shared;
 
 /// <summary>Finds ports that a test has to know before something listens there, or that must stay unused afterwards.</summary>
 internal static class Ports
 {
-    /// <summary>The blocks lie below the ports of the end-to-end tests, and below those that the system gives out.</summary>
+    /// <summary>The blocks lie below the ports that the system gives out.</summary>
     private const int First = 10_000;
     private const int Blocks = 100;
     private const int BlockLength = 100;
 
     /// <summary>This process listens at the first port of each block that it uses, so that other test processes choose other blocks.</summary>
     private static readonly List<Socket> Reservations = [];
-    private static readonly Queue<int> Unused = [];
+    private static int _next;
+    private static int _endOfBlock;
 
     /// <summary>Returns a port that nobody listens at, and that no other test gets.</summary>
-    public static int Free()
+    public static int Free() => FreeInARow(1);
+
+    /// <summary>Returns the first of several such ports.</summary>
+    public static int FreeInARow(int count)
     {
-        lock (Unused)
+        ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(count, BlockLength);
+        lock (Reservations)
         {
             while (true)
             {
-                while (Unused.Count == 0)
+                while (_next + count > _endOfBlock)
                     TryReserve(First + (Random.Shared.Next(Blocks) * BlockLength));
 
-                // The probe must not listen: a process that starts just now would inherit it and occupy the port for a moment.
-                var port = Unused.Dequeue();
-                using var probe = TryBind(port, listens: false);
-                if (probe is not null)
-                    return port;
+                var first = _next;
+                _next += count;
+                if (Enumerable.Range(first, count).All(IsFree))
+                    return first;
             }
         }
+    }
+
+    private static bool IsFree(int port)
+    {
+        // The probe must not listen: a process that starts just now would inherit it and occupy the port for a moment.
+        using var probe = TryBind(port, listens: false);
+        return probe is not null;
     }
 
     private static void TryReserve(int block)
@@ -40,8 +51,8 @@ internal static class Ports
             return;
 
         Reservations.Add(reservation);
-        for (var port = block + 1; port < block + BlockLength; port++)
-            Unused.Enqueue(port);
+        _next = block + 1;
+        _endOfBlock = block + BlockLength;
     }
 
     private static Socket? TryBind(int port, bool listens)
