@@ -85,6 +85,7 @@ public sealed class ClusterPeer : IAsyncDisposable
             Address = MemberAddress.Join(options.Address, node.Provider.DefaultAddress),
             Dialler = (handshake, settings) => new RemoteDialler(node, handshake, settings),
             DelaysAcks = true,
+            Cluster = new AkkaCluster(system),
         }).ConfigureAwait(false);
         try
         {

@@ -6,6 +6,7 @@ using Akka.Streams;
 using HyperToken.Configuration;
 using HyperToken.Links;
 using HyperToken.Links.Sockets;
+using HyperToken.Log;
 using HyperToken.Overlay.Broadcast.Packs;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Claims;
@@ -33,7 +34,7 @@ namespace HyperToken;
 public sealed class HyperTokenExtension : IExtension
 {
     private readonly ClaimFiles _claimFiles;
-    private readonly IMaterializer _materializer;
+    private readonly ShutdownTask _subscriptions;
 
     internal HyperTokenExtension(ExtendedActorSystem system)
     {
@@ -48,7 +49,7 @@ public sealed class HyperTokenExtension : IExtension
         System = system;
 
         // Not the system's default materializer, which the application may shut down.
-        _materializer = ActorMaterializer.Create(system, namePrefix: "hypertoken-packs");
+        Materializer = ActorMaterializer.Create(system, namePrefix: "hypertoken-packs");
         Limits = new LimitLog(Logging.GetLogger(system, typeof(HyperTokenExtension)));
         Guardian = system.ActorOf(Props.Create<HyperTokenGuardian>().WithDeploy(Deploy.Local), "hypertoken");
 
@@ -56,6 +57,7 @@ public sealed class HyperTokenExtension : IExtension
 
         // Relays first: they publish that their clients are gone, which needs a peer.
         Relays = new ShutdownTask(system, CoordinatedShutdown.PhaseServiceUnbind, "hypertoken-close-relays");
+        _subscriptions = new ShutdownTask(system, CoordinatedShutdown.PhaseServiceRequestsDone, "hypertoken-save-cursors");
         Peers = new ShutdownTask(system, LeavePhase.Name, "hypertoken-leave");
         CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "hypertoken-close-claims", () => _claimFiles.CloseAsync(Settings.AskTimeout));
     }
@@ -65,6 +67,9 @@ public sealed class HyperTokenExtension : IExtension
 
     /// <summary>The actor system that the peers run in.</summary>
     internal ActorSystem System { get; }
+
+    /// <summary>Runs the streams of all peers.</summary>
+    internal IMaterializer Materializer { get; }
 
     /// <summary>The clock of all peers.</summary>
     internal PeerClock Clock { get; } = new();
@@ -100,6 +105,7 @@ public sealed class HyperTokenExtension : IExtension
     /// <exception cref="InvalidOperationException">This actor system already runs a peer with the same id.</exception>
     /// <exception cref="ArgumentException">The id does not belong to the key, or the address is none or too long.</exception>
     /// <exception cref="ClaimFileException">The file in which the peer should keep claims cannot be used.</exception>
+    /// <exception cref="LogFileException">The log file cannot be used.</exception>
     public async Task<HyperTokenPeer> StartPeerAsync(PeerOptions? options = null)
     {
         options ??= new PeerOptions();
@@ -115,19 +121,37 @@ public sealed class HyperTokenExtension : IExtension
             : Contact.Sign(
                 keys, address ?? Contact.NoAddress, address is null ? ContactMode.Leaf : ContactMode.Server, AbilitiesOf(settings), PeerMemory.NextByClock);
 
-        settings = settings with { Peer = settings.Peer.For(contact) with { DelaysAcks = options.DelaysAcks && AckPolicy.Suits(settings.Publish) } };
-        var memory = new PeerMemory(contact, settings);
+        var delaysAcks = options.DelaysAcks && AckPolicy.Suits(settings.Publish);
+        settings = settings with { Peer = settings.Peer.For(contact) with { DelaysAcks = delaysAcks, HasLogFile = settings.Log.Path is not null } };
+        var memory = new PeerMemory(contact, settings, new LogHost(this, contact, settings, options.Cluster));
         var seed = options.RandomSeed ?? BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8));
-        var blueprint = new PeerBlueprint(contact, keys, Diallers(options, keys, settings, memory), settings, seed, options.Observer, Network, Clock, _materializer, memory)
+        var blueprint = new PeerBlueprint(contact, keys, Diallers(options, keys, settings, memory), settings, seed, options.Observer, Network, Clock, Materializer, memory)
         {
             ClaimFile = await ReadClaimsAsync(options, settings, memory).ConfigureAwait(false),
         };
-        var actor = await Guardian
-            .Ask<IActorRef>(new HyperTokenGuardian.StartPeer(blueprint), settings.AskTimeout).ConfigureAwait(false);
+        var actor = await StartActorAsync(blueprint).ConfigureAwait(false);
         await actor.Ask<PeerRequests.Done>(PeerRequests.AwaitStart.Instance, settings.AskTimeout).ConfigureAwait(false);
         var peer = new HyperTokenPeer(contact, keys, actor, this, settings, memory);
         Peers.Add(peer, peer.LeaveAtShutdownAsync, peer.Stopped);
+        _subscriptions.Add(peer, peer.StopSubscriptionsAsync, peer.Stopped);
         return peer;
+    }
+
+    private async Task<IActorRef> StartActorAsync(PeerBlueprint blueprint)
+    {
+        var log = blueprint.Memory.Log.Host;
+        try
+        {
+            if (blueprint.Settings.Log.Path is not null)
+                await Task.Run(log.OpenFile).ConfigureAwait(false);
+
+            return await Guardian.Ask<IActorRef>(new HyperTokenGuardian.StartPeer(blueprint), blueprint.Settings.AskTimeout).ConfigureAwait(false);
+        }
+        catch
+        {
+            log.Close();
+            throw;
+        }
     }
 
     /// <summary>Reads what the peer kept before a restart, if there is a file. Returns what writes to the file.</summary>

@@ -140,11 +140,12 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     public Task LeaveAsync() => LeaveAsync(Settings.Publish.LeaveWait);
 
     /// <summary>Stops the peer at once, as a crash would, without a word to its neighbours.</summary>
-    public Task KillAsync()
+    public async Task KillAsync()
     {
         // Callers were promised that the messages in the open pack are on their way.
         Actor.Tell(PeerRequests.SendPack.Instance, ActorRefs.NoSender);
-        return Actor.GracefulStop(_timeout);
+        await Actor.GracefulStop(_timeout).ConfigureAwait(false);
+        await Log.Closed.WaitAsync(_timeout).ConfigureAwait(false);
     }
 
     /// <summary>Stops the peer as <see cref="KillAsync"/> does, if it still runs. Prefer <see cref="LeaveAsync()"/>, which spares the neighbours a search.</summary>
@@ -194,6 +195,8 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
 
     private async Task LeaveOnceAsync(TimeSpan wait)
     {
+        // First, because subscribers may publish while they handle their last messages.
+        await StopSubscriptionsAsync().ConfigureAwait(false);
         _memory.Publications.IsLeaving = true;
         try
         {

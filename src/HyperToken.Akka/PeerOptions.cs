@@ -1,6 +1,7 @@
 using HyperToken.Configuration;
 using HyperToken.Links;
 using HyperToken.Links.Sockets;
+using HyperToken.Log;
 using HyperToken.Overlay.Identity;
 using HyperToken.Peers;
 
@@ -38,4 +39,7 @@ public sealed record PeerOptions
 
     /// <inheritdoc cref="Overlay.Peer.PeerSettings.DelaysAcks"/>
     internal bool DelaysAcks { get; init; }
+
+    /// <summary>The cluster of which the peer's node is a member, or null.</summary>
+    internal ICluster? Cluster { get; init; }
 }

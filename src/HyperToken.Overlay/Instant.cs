@@ -39,6 +39,9 @@ public readonly record struct Instant(long Micros) : IComparable<Instant>
     /// <summary>The earlier of two instants.</summary>
     public static Instant Min(Instant left, Instant right) => left < right ? left : right;
 
+    /// <summary>The later of two instants.</summary>
+    internal static Instant Max(Instant left, Instant right) => left > right ? left : right;
+
     /// <summary>Returns the date, if the host's time origin has the given one.</summary>
     internal DateTimeOffset ToDate(DateTimeOffset origin) => origin + (this - Zero);
 

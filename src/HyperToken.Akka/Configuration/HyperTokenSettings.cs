@@ -7,6 +7,7 @@ using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
+using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Records;
 using HyperToken.Overlay.Strategy;
@@ -63,6 +64,9 @@ public sealed record HyperTokenSettings
     /// <summary>How long a call of the application waits for its peer's actor (<c>hypertoken.ask-timeout</c>).</summary>
     public required TimeSpan AskTimeout { get; init; }
 
+    /// <summary>The log file and named subscriptions (<c>hypertoken.log</c>).</summary>
+    internal LogSettings Log { get; init; } = new();
+
     /// <summary>Whether somebody has set what has no effect any more.</summary>
     internal bool HasOldSettings => Peer.Broadcast.Tree.OfferFirstSilence != new TreeSettings().OfferFirstSilence;
 
@@ -91,6 +95,7 @@ public sealed record HyperTokenSettings
             NetworkSecret = reader.Secret("network-secret", NetworkSecret.MinLength) is { } secret ? new NetworkSecret(secret) : null,
             AllowedPeers = ReadPeers(reader),
             ClaimsFile = reader.Section("claims").Text("file") is { Length: > 0 } file ? file : null,
+            Log = LogSection.Read(reader.Section("log")),
             SupernodePreset = preset,
             Peer = ReadPeer(reader, broadcast with { MaxFramePayloadBytes = maxFrameBytes - OldFrameOverhead }) with { Supernode = supernode },
         };

@@ -45,9 +45,11 @@ internal sealed class SettingsReader
     public string Name(string name, params string[] allowed) =>
         allowed.FirstOrDefault(known => known == Text(name)) ?? throw Wrong(name, string.Join(", ", allowed));
 
-    public int Size(string name, int min, int max) =>
+    public int Size(string name, int min, int max) => (int)LongSize(name, min, max);
+
+    public long LongSize(string name, long min, long max) =>
         Quantity(name, Units.ReadBytes, path => _config.GetByteSize(path)) is { } value && value >= min && value <= max
-            ? (int)value
+            ? value
             : throw Wrong(name, $"a size from {min} B to {max} B");
 
     public double Number(string name, double min, double max)
@@ -130,6 +132,9 @@ internal sealed class SettingsReader
     private string PathOf(string name) => $"{_root}.{name}";
 
     public string? Text(string name) => _config.GetString(PathOf(name), null);
+
+    public string Text(string name, int maxLength) =>
+        (Text(name) ?? "") is var text && text.Length <= maxLength ? text : throw Wrong(name, $"at most {maxLength} characters");
 
     private HyperTokenConfigurationException Wrong(string name, string allowed)
     {

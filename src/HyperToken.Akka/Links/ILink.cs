@@ -25,6 +25,9 @@ internal interface ILink : IAttachment
     /// <inheritdoc cref="Channels.IByteChannel.IsTrusted"/>
     bool IsTrusted { get; }
 
+    /// <summary>Whether the other side accepts a <see cref="LogFrame"/>. Peers of this process do.</summary>
+    bool KnowsLog => true;
+
     /// <summary>Whether this side has dialled.</summary>
     bool IsDialled { get; }
 

@@ -56,6 +56,8 @@ internal sealed class PeerLinks(
             Add(link, now);
         else if (link.IsOpen)
             KeepOneOf(current, link);
+
+        blueprint.Memory.Log.OnLinkChanged(link.Remote.Id);
     }
 
     /// <summary>Forgets a link that has closed. One that was replaced, or never in use, goes silently.</summary>
@@ -67,6 +69,7 @@ internal sealed class PeerLinks(
         if (link is StreamLink)
             log.Debug("The link to {Peer} has closed: {Reason}", link.Remote, reason);
 
+        blueprint.Memory.Log.OnLinkChanged(link.Remote.Id);
         output.Signal(new LinkClosed(link.Remote, Lost: reason is LinkCloseReason.Gone or LinkCloseReason.Overflow));
     }
 

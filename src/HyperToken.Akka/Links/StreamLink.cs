@@ -56,7 +56,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         IsDialled = dialled is not null;
         _said = self.Contact;
         _ackDelay = channel.IsTrusted ? new AckDelay(WakeWriter, TimeProvider.System) : null;
-        _queue.Add(FrameCodec.Encode(new HelloFrame(_said) { Abilities = LinkAbilities.Packs }));
+        _queue.Add(FrameCodec.Encode(new HelloFrame(_said) { Abilities = LinkAbilities.Packs | LinkAbilities.Log }));
     }
 
     public bool IsDialled { get; }
@@ -82,6 +82,8 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     public bool IsFaulty => _isFaulty;
 
     public bool IsTrusted => _channel.IsTrusted;
+
+    public bool KnowsLog { get; private set; }
 
     public Instant LastUsed => new(Volatile.Read(ref _lastUsed));
 
@@ -326,6 +328,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
             return StreamEnd.Faulty(FrameError.Forged);
 
         _knowsPacks = hello.Abilities.HasFlag(LinkAbilities.Packs);
+        KnowsLog = hello.Abilities.HasFlag(LinkAbilities.Log);
         Volatile.Write(ref _remote, hello.Contact);
         _unanswered = null;
         _self.Peer.Tell(new PeerActor.LinkUp(this), ActorRefs.NoSender);

@@ -40,6 +40,8 @@ internal sealed partial class PeerActor
                 error = verdict == FrameVerdict.Forged ? FrameError.Forged : FrameError.Malformed;
             else if (frame is BroadcastFrame broadcast)
                 _blueprint.Observer?.ReportReceived(broadcast, verdict == FrameVerdict.DuplicatePayload);
+            else if (frame is LogFrame log)
+                _blueprint.Memory.Log.OnFrame(link, log, bytes.Length);
         }
 
         if (error != FrameError.None)

@@ -24,6 +24,7 @@ internal sealed partial class PeerActor
         _table = Context.Watch(Context.ActorOf(PropsOf<RoutingTableActor>(_blueprint, _book), "routing-table"));
         _transport = Context.Watch(Context.ActorOf(PropsOf<TransportActor>(_blueprint, _endpoint, _book), "transport"));
         _links = new PeerLinks(_blueprint, _book, _endpoint, _transport, this, HyperTokenExtension.For(Context.System).Limits, _log);
+        _blueprint.Memory.Log.OnPeerStarted(Self, _book);
     }
 
     protected override void PreRestart(Exception reason, object message)
@@ -32,6 +33,7 @@ internal sealed partial class PeerActor
         _blueprint.Memory.Claims = _peer.KeptClaims;
         _blueprint.Memory.Subscribers.Flush();
         _application.FailAll(reason);
+        _blueprint.Memory.Log.OnPeerCrashed(PeerApplication.Failure(reason).Cause);
         _departure.Fail(PeerApplication.Failure(reason));
         if (_blueprint.Network.TryFind(_blueprint.Self.Id, out var self))
             self.BeginRestart();

@@ -121,6 +121,7 @@ internal sealed partial class PeerActor
         _peer.Neighbours.Role is { } role ? new RoleReport(role, _blueprint.Memory.Figures?.Score ?? 0) : null)
     {
         Time = _now,
+        Log = _blueprint.Memory.Log.Host.Report,
         Uptime = _now - _blueprint.Memory.Started,
     };
 }

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using HyperToken.Links;
+using HyperToken.Log;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
@@ -96,6 +97,12 @@ internal sealed partial class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             case SendFrame send:
                 Send(send.To, send.Frame);
                 break;
+            case LogActor.SendFrame send:
+                _blueprint.Memory.Log.Send(send.To, send.Frame, _now);
+                break;
+            case LogActor.IRequest request:
+                _blueprint.Memory.Log.Forward(request);
+                break;
             case SignalMessage { Signal: var signal }:
                 if (!IsFromAnEarlierLife(signal))
                     Signal(signal);
@@ -164,6 +171,7 @@ internal sealed partial class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         if (_departure.IsDue(_now, out var leaver))
             Leave(leaver);
 
+        _blueprint.Memory.Log.Flush(_peer.LastSentTo);
         _timer.Arm(Instant.Min(Instant.Min(_peer.NextDeadline, _publisher.NextDeadline), _departure.NextDeadline));
     }
 

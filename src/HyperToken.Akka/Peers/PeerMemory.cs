@@ -1,5 +1,6 @@
 using HyperToken.Configuration;
 using HyperToken.Links.Sockets;
+using HyperToken.Log;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
@@ -29,7 +30,7 @@ internal sealed class PeerMemory
     private ulong _roleLives;
     private ulong _incarnation = NextByClock;
 
-    public PeerMemory(Contact self, HyperTokenSettings settings)
+    public PeerMemory(Contact self, HyperTokenSettings settings, LogHost log)
     {
         _self = self;
         _strategy = settings.Peer.Strategy;
@@ -38,6 +39,7 @@ internal sealed class PeerMemory
         Seen = new SeenCache(settings.Peer.Broadcast.SeenWindow, settings.Peer.Broadcast.SeenCapacity);
         Messages = new MessageMemory(settings.Peer.Broadcast.Repair);
         Publications = new PublishQueue(settings.Publish);
+        Log = new PeerLog(log, Messages);
     }
 
     /// <summary>For what has to grow over restarts of the process: microseconds, so that it does not get there by counting.</summary>
@@ -109,6 +111,9 @@ internal sealed class PeerMemory
 
     /// <summary>The messages that wait to be broadcast.</summary>
     public PublishQueue Publications { get; }
+
+    /// <summary>The way to the peer's log.</summary>
+    public PeerLog Log { get; }
 
     /// <summary>Cancelled once the peer has stopped for good: nobody has to wait for its answers any more.</summary>
     public CancellationToken Stopped => _stopped.Token;

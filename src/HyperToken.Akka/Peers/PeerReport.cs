@@ -2,6 +2,7 @@ using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
+using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Wire;
@@ -40,4 +41,7 @@ public sealed record PeerReport(
 
     /// <summary>How long the peer has run by then; a crash it came back from does not begin it anew.</summary>
     public TimeSpan Uptime { get; init; }
+
+    /// <summary>The peer's log up to a second before, or null if that does not run.</summary>
+    internal LogReport? Log { get; init; }
 }

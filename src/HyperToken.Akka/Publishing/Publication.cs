@@ -21,6 +21,9 @@ internal abstract class Publication(string type, ReadOnlyMemory<byte> payload)
     /// <summary>An actor, and what it is told once the message is published, in order with the broadcasts that arrive from others.</summary>
     public (IActorRef Actor, object Message)? Echo { get; init; }
 
+    /// <summary>How many log files the caller waits for, and how long. If null, it waits only for this peer's own, if there is one.</summary>
+    public (int Copies, TimeSpan Limit)? OnDisk { get; init; }
+
     /// <summary>Hears how much of the message other peers have received; null if nobody wants to know.</summary>
     public ProgressReports? Progress { get; init; }
 

@@ -37,7 +37,8 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
     /// <summary>The time at which <see cref="Continue"/> has to be called, unless a message comes before.</summary>
     public Instant NextDeadline => _lastNotice is PackStream.Demand ? peer.PackDueAt : Instant.Never;
 
-    private bool HasRoom => peer.OwnUnacknowledged < blueprint.Settings.Publish.MaxUnacknowledged && peer.HasRoomToPack;
+    private bool HasRoom =>
+        peer.OwnUnacknowledged < blueprint.Settings.Publish.MaxUnacknowledged && peer.HasRoomToPack && blueprint.Memory.Log.Host.Backlog.MayPublish();
 
     public void QueueFilled() => _isQueueEmpty = false;
 
@@ -133,7 +134,8 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
     private void PublishPacked(Publication publication, Instant now)
     {
         var message = peer.BroadcastPacked(publication.Type, publication.Payload, publication.ClientId, now, this);
-        _pack.AddCaller(publication, message);
+        if (!blueprint.Memory.Log.TryAwaitDisk(publication, message))
+            _pack.AddCaller(publication, message);
         if (MessageTraces.AreWanted)
             MessageTraces.Published(message.Id, message.Type, peer.Self.Id.ShortId);
 

@@ -20,23 +20,23 @@ namespace HyperToken.Topics;
 /// topics.Subscribe("prices", actor);
 /// await topics.PublishAsync("prices", new PriceChanged("ACME", 12.5m));
 /// </code></example>
-public sealed class HyperTokenTopics
+public sealed partial class HyperTokenTopics
 {
     private readonly HyperTokenPeer _peer;
     private readonly ExtendedActorSystem _system;
     private readonly IActorRef _actor;
-    private readonly TopicCounters _counters;
+    private readonly TopicReader _reader;
 
-    private HyperTokenTopics(HyperTokenPeer peer, IActorRef actor, TopicCounters counters)
+    private HyperTokenTopics(HyperTokenPeer peer, IActorRef actor, TopicReader reader)
     {
         _peer = peer;
         _system = (ExtendedActorSystem)peer.Extension.System;
         _actor = actor;
-        _counters = counters;
+        _reader = reader;
     }
 
     /// <summary>How many objects arrived that no serializer of this node could read. The log says which.</summary>
-    public long Unreadable => _counters.Unreadable;
+    public long Unreadable => _reader.Unreadable;
 
     /// <summary>Delivers the objects.</summary>
     internal IActorRef Actor => _actor;
@@ -52,9 +52,9 @@ public sealed class HyperTokenTopics
         if (IsOpenToStrangers(peer))
             throw new InvalidOperationException("Topics create objects from what other peers send. Set hypertoken.network-secret or hypertoken.allowed-peers, so that strangers cannot send any.");
 
-        var counters = new TopicCounters();
-        var props = Props.Create<TopicActor>(peer.Actor, new PeerClock(), new TopicSubscriptions(), counters, peer.Settings.Peer.Broadcast.CatchUp).WithDeploy(Deploy.Local);
-        return new HyperTokenTopics(peer, await peer.StartCompanionAsync(props, "topics", new Interest(WantsBatches: true)).ConfigureAwait(false), counters);
+        var reader = new TopicReader((ExtendedActorSystem)peer.Extension.System);
+        var props = Props.Create<TopicActor>(peer.Actor, new PeerClock(), new TopicSubscriptions(), reader, peer.Settings.Peer.Broadcast.CatchUp).WithDeploy(Deploy.Local);
+        return new HyperTokenTopics(peer, await peer.StartCompanionAsync(props, "topics", new Interest(WantsBatches: true)).ConfigureAwait(false), reader);
     }
 
     /// <summary>Has an actor get every object that is published to a topic from now on, by this node or another. It ends when the actor stops.</summary>
@@ -106,12 +106,13 @@ public sealed class HyperTokenTopics
         }
     }
 
-    /// <summary>Publishes an object. The task ends when it is on its way; it waits while most links are full.</summary>
+    /// <summary>Publishes an object. The task ends when it is on its way, and in this node's log file if there is one; it waits while most links are full.</summary>
     /// <param name="topic">The topic.</param>
     /// <param name="message">The object.</param>
     /// <param name="sender">The sender that subscribers see; by default the actor that calls this, as with <c>Tell</c>.</param>
     /// <exception cref="PeerBusyException">The object was not published: see <see cref="HyperTokenPeer.BroadcastAsync(string, ReadOnlyMemory{byte})"/>.</exception>
     /// <exception cref="PeerUnavailableException">The peer has stopped, as it does when the node shuts down.</exception>
+    /// <exception cref="Storage.LogFileException">The object was sent, but the log file cannot be written.</exception>
     /// <exception cref="ArgumentException">The object is longer than <c>hypertoken.broadcast.max-payload</c>.</exception>
     public Task PublishAsync(string topic, object message, IActorRef? sender = null)
     {

@@ -1,8 +1,4 @@
-using System.Runtime.InteropServices;
-using System.Runtime.Serialization;
 using Akka.Actor;
-using Akka.Dispatch.SysMsg;
-using Akka.Event;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Topics;
 using HyperToken.Peers;
@@ -18,32 +14,26 @@ internal sealed class TopicActor : UntypedActor, IWithTimers
     /// <summary>Longer than a node needs to join, and to fetch what it has missed meanwhile.</summary>
     private static readonly TimeSpan NewFor = TimeSpan.FromSeconds(30);
 
-    /// <summary>How much of a text from elsewhere to log.</summary>
-    private const int MaxLogged = 200;
-
-    private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly LimitLog _limits = HyperTokenExtension.For(Context.System).Limits;
-    private readonly ExtendedActorSystem _system = (ExtendedActorSystem)Context.System;
     private readonly TopicInbox _inbox;
     private readonly PeerClock _clock;
     private readonly IActorRef _peer;
     private readonly TopicSubscriptions _subscriptions;
-    private readonly TopicCounters _counters;
+    private readonly TopicReader _reader;
     private readonly Action<TopicMessage> _deliverInOrder;
     private DeadlineTimer _timer = null!;
 
     /// <param name="peer">The peer that hears the other nodes.</param>
     /// <param name="clock">Counts from the start of the topics on this node.</param>
     /// <param name="subscriptions">Who has subscribed.</param>
-    /// <param name="counters">Counts what cannot be delivered.</param>
+    /// <param name="reader">Makes objects of the messages.</param>
     /// <param name="catchesUp">Whether the peer fetches messages from before its time. The subscribers get them then, even if later ones were faster.</param>
-    public TopicActor(IActorRef peer, PeerClock clock, TopicSubscriptions subscriptions, TopicCounters counters, bool catchesUp)
+    public TopicActor(IActorRef peer, PeerClock clock, TopicSubscriptions subscriptions, TopicReader reader, bool catchesUp)
     {
         _inbox = new TopicInbox(Patience, newUntil: catchesUp ? Instant.Zero : Instant.Zero + NewFor);
         _clock = clock;
         _peer = peer;
         _subscriptions = subscriptions;
-        _counters = counters;
+        _reader = reader;
         _deliverInOrder = message => Deliver(message, TopicDelivery.InOrder);
     }
 
@@ -133,10 +123,8 @@ internal sealed class TopicActor : UntypedActor, IWithTimers
 
     private void Tell(TopicMessage message, IReadOnlyList<IActorRef> subscribers)
     {
-        if (Read(message) is not { } content)
-            return;
-
-        Tell(content, subscribers, message.Sender.Length > 0 ? _system.Serialization.DeserializeActorRef(message.Sender) : ActorRefs.NoSender);
+        if (_reader.Read(message) is var (content, sender))
+            Tell(content, subscribers, sender);
     }
 
     private static void Tell(object content, IReadOnlyList<IActorRef> subscribers, IActorRef? sender)
@@ -171,29 +159,6 @@ internal sealed class TopicActor : UntypedActor, IWithTimers
 
         _subscriptions.Late.Clear();
     }
-
-    /// <summary>Reads an object. One that this node cannot read costs its subscribers that object, and nobody anything else.</summary>
-    private object? Read(TopicMessage message)
-    {
-        try
-        {
-            var content = _system.Serialization.Deserialize(ArrayOf(message.Content), message.SerializerId, message.Manifest);
-            return content is not (IPossiblyHarmful or ISystemMessage) ? content : throw new SerializationException($"{content.GetType()} is for Akka.NET itself.");
-        }
-        catch (Exception unreadable)
-        {
-            _counters.CountUnreadable();
-            _limits.WarnOf(nameof(Read), $"An object of topic '{Shorten(message.Topic)}' cannot be read, and its subscribers here do not get it: {Shorten(unreadable.Message)}");
-            _log.Debug("An object of topic {Topic} cannot be read: {Cause}", Shorten(message.Topic), unreadable);
-            return null;
-        }
-    }
-
-    /// <summary>The content has an array of its own, unless it comes from somewhere else than the network.</summary>
-    private static byte[] ArrayOf(ReadOnlyMemory<byte> content) =>
-        MemoryMarshal.TryGetArray(content, out var array) && array is { Offset: 0, Array: { } whole } && whole.Length == array.Count ? whole : content.ToArray();
-
-    private static string Shorten(string text) => text.Length <= MaxLogged ? text : $"{text[..MaxLogged]}…";
 
     /// <summary>Deliver an object that this node itself has published.</summary>
     internal sealed record Published(string Topic, object Message, IActorRef? Sender) : INoSerializationVerificationNeeded;

@@ -20,7 +20,7 @@ public sealed partial class PeerComponent
     internal int Unsent => _broadcasts.Unsent;
 
     /// <inheritdoc cref="BroadcastRouter.PackDueAt"/>
-    internal Instant PackDueAt => Unsent == 0 ? Instant.Never : _broadcasts.PackDueAt(IsAlone ? LingerAlone : _settings.Broadcast.Linger);
+    internal Instant PackDueAt => Unsent == 0 ? Instant.Never : _broadcasts.PackDueAt(IsAlone && !_settings.HasLogFile ? LingerAlone : _settings.Broadcast.Linger);
 
     /// <summary>The number of contacts that the last pack or single broadcast was sent to.</summary>
     internal int LastSentTo { get; private set; }

@@ -71,6 +71,9 @@ public sealed record PeerSettings
     /// </summary>
     internal bool DelaysAcks { get; init; }
 
+    /// <summary>Whether publishers wait until their pack is in a file, so that it must not linger.</summary>
+    internal bool HasLogFile { get; init; }
+
     /// <summary>
     /// Adjusts the settings to a peer's address. A peer on a network stores no unsigned records, because anybody could forge
     /// them. A peer that cannot be dialled becomes a leaf and relies on supernodes, whatever strategy the others follow.

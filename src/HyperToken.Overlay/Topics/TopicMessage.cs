@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Topics;
@@ -25,6 +26,12 @@ public sealed record TopicMessage(string Topic, int SerializerId, string Manifes
         Content = UnsafeByteOperations.UnsafeWrap(Content),
         Sender = Sender,
     }.ToByteArray();
+
+    /// <summary>Whether a broadcast belongs to a topic, whose name is given in UTF-8. It reads only the first field.</summary>
+    internal static bool IsOf(ReadOnlySpan<byte> topic, EnvelopeBody broadcast) =>
+        broadcast is { Type: MessageType, ClientId: null, Payload: var payload }
+        && ProtobufReader.TryReadField(ref payload, out var field, out _, out var name)
+        && field == TopicPayload.TopicFieldNumber && name.Span.SequenceEqual(topic);
 
     /// <summary>Reads a broadcast. Returns null if it carries something else, or is malformed.</summary>
     public static TopicMessage? TryRead(EnvelopeBody broadcast)

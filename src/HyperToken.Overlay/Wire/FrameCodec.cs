@@ -21,6 +21,7 @@ namespace HyperToken.Overlay.Wire;
 /// <item><term>StoreReply, FindRecord</term><description>see <see cref="RecordFrameCodec"/></description></item>
 /// <item><term>FindClaims, ClaimDigest</term><description>see <see cref="ClaimFrameCodec"/></description></item>
 /// <item><term>Hello, FindNode, FindNodeReply, Digest, Fetch, Store, FindRecordReply, KeepClaim, KeptClaims</term><description>a message of overlay.proto</description></item>
+/// <item><term>Log</term><description>a message of log.proto</description></item>
 /// </list>
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -120,6 +121,8 @@ public static class FrameCodec
                 return Head(EncodeMessage(FrameKind.KeptClaims, ClaimFrameCodec.ToMessage(kept)));
             case ClaimDigestFrame digest:
                 return Head(ClaimFrameCodec.Encode(digest));
+            case LogFrame log:
+                return Head(EncodeMessage(FrameKind.Log, log.Message));
             default:
                 throw new ArgumentException($"The frame type {frame.GetType().Name} cannot be encoded.", nameof(frame));
         }
@@ -235,6 +238,8 @@ public static class FrameCodec
                 return DecodeMessage(encoded, KeptClaims.Parser, ClaimFrameCodec.FromMessage, out frame);
             case FrameKind.ClaimDigest:
                 return ClaimFrameCodec.DecodeDigest(encoded, out frame);
+            case FrameKind.Log:
+                return DecodeMessage(encoded, LogMessage.Parser, LogFrame.FromMessage, out frame);
             default:
                 return FrameError.UnknownKind;
         }

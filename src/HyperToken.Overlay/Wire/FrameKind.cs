@@ -99,4 +99,7 @@ public enum FrameKind : byte
 
     /// <summary>Lists claims that the receiver should keep, too. Fixed layout.</summary>
     ClaimDigest = 35,
+
+    /// <summary>Replay and cursors. Protobuf. Only peers that say so in their hello know it.</summary>
+    Log = 36,
 }

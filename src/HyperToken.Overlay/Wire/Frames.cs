@@ -39,6 +39,9 @@ internal enum LinkAbilities : ulong
 
     /// <summary>Several messages in one envelope. Other peers get them one by one.</summary>
     Packs = 1,
+
+    /// <summary><see cref="LogFrame"/>. Other peers are not asked.</summary>
+    Log = 2,
 }
 
 /// <summary>Asks whether the receiver is alive.</summary>

@@ -80,6 +80,12 @@ public sealed class MessageMemory
     /// <summary>The peer's own messages that have not left yet, or null before the first. They are here to outlive a crash of the peer.</summary>
     internal OpenPack? Unsent { get; set; }
 
+    /// <summary>Collects each newly kept message for the peer's log, or null while that does not run.</summary>
+    internal List<HeldMessage>? Fresh { get; set; }
+
+    /// <summary>The remembered streams.</summary>
+    internal StreamTable StreamTable => _streams;
+
     /// <summary>The time at which the peer was started, or null. Earlier messages are not meant for it.</summary>
     internal Instant? StartedAt { get; set; }
 
@@ -330,6 +336,7 @@ public sealed class MessageMemory
     private HeldMessage Keep(HeldMessage message)
     {
         _window.Add(message);
+        Fresh?.Add(message);
         Count += message.Count;
         Bytes += message.Envelope.Length;
         message.Envelope.DropContent();

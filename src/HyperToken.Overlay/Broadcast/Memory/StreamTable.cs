@@ -154,6 +154,9 @@ internal struct StreamRecord
 
     public readonly StreamId Id => _id;
 
+    /// <summary>Whether the stream carries chunks. The lowest bit of the coarse time says so, which keeps the record small.</summary>
+    public readonly bool IsOfChunks => (_newestCreated & 1) != 0;
+
     /// <summary>The time at which the last new message arrived.</summary>
     public CoarseTime HeardAt { get; private set; }
 
@@ -164,7 +167,7 @@ internal struct StreamRecord
     /// </summary>
     public MemoryVerdict Admit(EnvelopeBody body, CoarseTime now, TimeSpan retention)
     {
-        var (sequence, created) = (body.Sequence, Coarse(body.CreatedMicros));
+        var (sequence, created) = (body.Sequence, (Coarse(body.CreatedMicros) << 1) | (body.Chunk is null ? 0 : 1));
         if (Received.Contains(sequence))
             return MemoryVerdict.Known;
         if (sequence <= Received.Floor)
@@ -179,10 +182,10 @@ internal struct StreamRecord
         return MemoryVerdict.New;
     }
 
-    // Steps of 1.05 s in four bytes cover 71 years in either direction. Later and earlier times are clamped.
-    private static int Coarse(long micros) => (int)Math.Clamp(micros >> 20, int.MinValue, int.MaxValue);
+    // Steps of 1.05 s in 31 bits cover 35 years in either direction. Later and earlier times are clamped.
+    private static int Coarse(long micros) => (int)Math.Clamp(micros >> 20, int.MinValue >> 1, int.MaxValue >> 1);
 
-    private static double Micros(int coarse) => (double)coarse * (1 << 20);
+    private static double Micros(int coarse) => (double)(coarse >> 1) * (1 << 20);
 }
 
 /// <summary>An <see cref="Instant"/> in four bytes, in steps of 65.536 ms. It wraps around after nine years.</summary>

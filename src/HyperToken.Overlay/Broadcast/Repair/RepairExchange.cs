@@ -86,6 +86,10 @@ internal sealed class RepairExchange : IPeerFeature
         if (!_hasMissed && !_catchesUp)
             return;
 
+        // Messages from the log file have arrived without a turn.
+        if (_memory is { Fresh: not null, Count: > 0 })
+            OnNewMessage(turn);
+
         if (PartnerChoice.Near(turn.Neighbours, turn: 0, _random) is { } near)
             Returned(near, turn.Now);
         if (PartnerChoice.Any(turn.Neighbours, _random) is { } any)

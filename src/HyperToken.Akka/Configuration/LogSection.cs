@@ -1,0 +1,21 @@
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Configuration;
+
+/// <summary>Reads the section <c>hypertoken.log</c>.</summary>
+internal static class LogSection
+{
+    public static LogSettings Read(SettingsReader reader) => new()
+    {
+        Path = reader.Text("path") is { Length: > 0 } path ? path : null,
+        KeepFor = reader.Duration("keep-for", TimeSpan.FromSeconds(1), TimeSpan.FromDays(3650)),
+        KeepBytes = reader.LongSize("keep-bytes", 1 << 20, 1L << 44),
+        Sync = reader.Flag("sync"),
+        NodeName = reader.Text("node-name", LogFrame.MaxNameLength),
+        MaxUnconfirmed = reader.Int("max-unconfirmed", 1, 100_000),
+        ConfirmTimeout = reader.Duration("confirm-timeout", TimeSpan.FromMilliseconds(100), TimeSpan.FromDays(1)),
+        GapTimeout = reader.Duration("gap-timeout", TimeSpan.FromMilliseconds(100), TimeSpan.FromDays(1)),
+        ReplayBytesPerSecond = reader.Size("replay-rate", 256 << 10, 1 << 30),
+    };
+}

@@ -1,0 +1,67 @@
+using Akka.Actor;
+using HyperToken.Log;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Wire;
+using HyperToken.Peers;
+using HyperToken.Publishing;
+
+namespace HyperToken;
+
+/// <content>Subscriptions and messages that survive restarts.</content>
+public sealed partial class HyperTokenPeer
+{
+    internal LogHost Log => _memory.Log.Host;
+
+    /// <summary>
+    /// Calls a method for every broadcast since the last one that it has handled, the peer's own included: at least once, one at a time, and in
+    /// order for each publisher. Outside a cluster it needs <c>hypertoken.log.path</c> to survive the process.
+    /// </summary>
+    /// <param name="name">The subscription's name on this node, at most 256 characters. A later subscriber of that name replaces this one.</param>
+    /// <param name="start">Where it begins the first time.</param>
+    /// <param name="handler">Handles a message, which is confirmed when the task ends. If it fails, it gets the message again after a pause.</param>
+    /// <param name="onGap">Hears of messages that are lost.</param>
+    /// <returns>The subscription, once it has begun. Dispose it to end it; its cursor stays.</returns>
+    public Task<IAsyncDisposable> SubscribeNamedAsync(
+        string name, SubscriptionStart start, Func<Confirmable<EnvelopeBody>, Task> handler, Action<SubscriptionGap> onGap)
+    {
+        ArgumentNullException.ThrowIfNull(handler);
+        ArgumentNullException.ThrowIfNull(onGap);
+        return new NamedHandler(this, name, handler, onGap).StartAsync(start);
+    }
+
+    /// <summary>Publishes a message to every peer. The task ends when enough peers have it in their log files.</summary>
+    /// <param name="type">The application's name for the kind of message, at most 256 characters.</param>
+    /// <param name="payload">The content, at most <c>hypertoken.broadcast.max-payload</c>. Must not be changed afterwards.</param>
+    /// <param name="copies">The number of files, 1 to 8. This peer's own counts.</param>
+    /// <param name="limit">How long to wait for them, at most an hour.</param>
+    /// <exception cref="TimeoutException">The message was published, but too few files are known to have it.</exception>
+    /// <exception cref="Storage.LogFileException">The message was sent, but this peer's file cannot be written.</exception>
+    /// <exception cref="PeerBusyException">The message was not published: see <see cref="BroadcastAsync(string, ReadOnlyMemory{byte})"/>.</exception>
+    public Task<BroadcastReceipt> BroadcastStoredAsync(string type, ReadOnlyMemory<byte> payload, int copies, TimeSpan limit) =>
+        PublishAsync(new ReceiptedPublication(type, payload) { OnDisk = CheckCopies(copies, limit) });
+
+    internal static (int Copies, TimeSpan Limit) CheckCopies(int copies, TimeSpan limit)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(copies, 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(copies, LogFrame.MaxFiles);
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(limit, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, TimeSpan.FromHours(1));
+        return (copies, limit);
+    }
+
+    /// <summary>Ends all named subscriptions in order, while the links can still carry their cursors.</summary>
+    internal Task StopSubscriptionsAsync() => Log.Actor.IsNobody() ? Task.CompletedTask : StopSubscriptionsAsync(static _ => true);
+
+    internal async Task StopSubscriptionsAsync(Func<NamedSubscription, bool> which)
+    {
+        try
+        {
+            await AskAsync<PeerRequests.Done>(new LogActor.Stop(which), NamedSubscription.StopLimit).ConfigureAwait(false);
+        }
+        catch (PeerUnavailableException)
+        {
+            // They have ended with their peer.
+        }
+    }
+}

@@ -1,0 +1,126 @@
+using Akka;
+using Akka.Actor;
+using Akka.Event;
+using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Wire;
+using HyperToken.Peers;
+
+namespace HyperToken.Log;
+
+/// <summary>Hands the messages of a named subscription to an actor: one of the application, or the source of a stream.</summary>
+/// <param name="peer">The peer.</param>
+/// <param name="filter">Chooses and reads the messages.</param>
+/// <param name="name">The subscription's name.</param>
+/// <param name="actor">The actor.</param>
+/// <param name="isStream">Whether it is the source of a stream, which loses nothing and has to be completed.</param>
+internal sealed class LogSubscriber(HyperTokenPeer peer, IMessageFilter filter, string name, IActorRef actor, bool isStream) : ILogSubscriber
+{
+    private readonly ILoggingAdapter _log = Logging.GetLogger(peer.Extension.System, typeof(LogSubscriber));
+    private readonly TaskCompletionSource<Exception?> _begun = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public string Topic => filter.Topic;
+
+    public string Name => name;
+
+    public IActorRef Actor => actor;
+
+    public bool MayLoseMessages => !isStream;
+
+    public bool HasEnded { get; private set; }
+
+    private CursorKey Key => new(peer.Log.Context.Settings.NodeName, Topic, name);
+
+    /// <exception cref="ArgumentException">The text cannot name a subscription or its topic.</exception>
+    public static void CheckName(string text, string parameter)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(text, parameter);
+        if (text.Length > LogFrame.MaxNameLength)
+            throw new ArgumentException($"The {parameter} of a named subscription can have at most {LogFrame.MaxNameLength} characters.", parameter);
+    }
+
+    public LogSubscriber Subscribe(SubscriptionStart start)
+    {
+        var now = peer.Log.Now;
+        var ago = peer.Extension.Clock.Calendar.GetUtcNow() - start.Time ?? TimeSpan.Zero;
+        var since = Instant.Max(Instant.Zero, Instant.Min(now, now + -ago));
+        peer.Actor.Tell(new LogActor.Subscribe(this, new ReaderStart(since, now)), ActorRefs.NoSender);
+        return this;
+    }
+
+    /// <summary>Ends when the cursor is saved for the first time. In a cluster that takes until the node has joined.</summary>
+    public async Task BegunAsync()
+    {
+        using var stopped = peer.Stopped.Register(OnEnded);
+        if (await _begun.Task.ConfigureAwait(false) is { } failure)
+            throw failure;
+    }
+
+    public void Refuse(Exception cause)
+    {
+        _log.Error("Subscription {Subscription} cannot begin: {Cause}", Key, cause.Message);
+        _begun.TrySetResult(cause);
+        if (isStream)
+            actor.Tell(new Status.Failure(cause), ActorRefs.NoSender);
+    }
+
+    public bool Wants(EnvelopeBody message) => filter.Wants(message);
+
+    public void OnBegun(bool isNew)
+    {
+        _log.Info("Subscription {Subscription} {Outcome}", Key, isNew ? "has no earlier cursor, and begins anew" : "goes on from its cursor");
+        _begun.TrySetResult(null);
+    }
+
+    public void Deliver(Delivery delivery, bool mayBeRepeated)
+    {
+        if (filter.Read(delivery.Message) is var (content, sender))
+        {
+            actor.Tell(new Confirmable(content, mayBeRepeated, Confirm), sender);
+            return;
+        }
+
+        OnGap(new LogGap(delivery.Message.Origin, delivery.Message.Sequence, delivery.Message.Sequence));
+        Confirm();
+
+        void Confirm()
+        {
+            delivery.Confirm();
+            peer.Log.Wake();
+        }
+    }
+
+    public void OnGap(LogGap gap) =>
+        actor.Tell(new SubscriptionGap(Topic, name, gap.Publisher, gap.Last == 0 ? null : (long)(gap.Last - gap.First + 1)), ActorRefs.NoSender);
+
+    public void OnEnded()
+    {
+        HasEnded = true;
+        _begun.TrySetResult(new PeerUnavailableException($"Subscription {Key} has ended before it began: the peer or the subscriber has stopped, or another subscriber has its name."));
+        if (isStream)
+            actor.Tell(new Status.Success(Done.Instance), ActorRefs.NoSender);
+    }
+}
+
+/// <summary>Chooses the broadcasts of a named subscription, and makes objects of them.</summary>
+internal interface IMessageFilter
+{
+    /// <summary>The topic, or empty for a peer's handler.</summary>
+    string Topic { get; }
+
+    bool Wants(EnvelopeBody message);
+
+    /// <summary>Returns null if this node cannot read the message.</summary>
+    (object Content, IActorRef? Sender)? Read(EnvelopeBody message);
+}
+
+/// <summary>Chooses the broadcasts that a peer's handlers get.</summary>
+internal sealed class ApplicationFilter : IMessageFilter
+{
+    public string Topic => "";
+
+    public bool Wants(EnvelopeBody message) => default(Interest).Covers(message.Type, message.ClientId);
+
+    public (object Content, IActorRef? Sender)? Read(EnvelopeBody message) => (message, ActorRefs.NoSender);
+}

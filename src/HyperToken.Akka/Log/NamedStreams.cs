@@ -1,0 +1,75 @@
+using Akka;
+using Akka.Streams;
+using Akka.Streams.Dsl;
+using HyperToken.Log;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Log;
+using HyperToken.Topics;
+
+namespace HyperToken;
+
+/// <summary>
+/// Named subscriptions as streams of Akka.Streams. A source gives at most <c>hypertoken.log.max-unconfirmed</c> elements beyond the oldest
+/// unconfirmed one; the others wait in the log. So confirm each element, also those that the stream filters out.
+/// </summary>
+/// <example><code>
+/// topics.NamedSource&lt;Order&gt;("orders", "billing", SubscriptionStart.Now, gap => log.Error("{0}", gap))
+///     .SelectAsync(4, async order => { await BillAsync(order.Message); return order; })
+///     .RunWith(NamedStreams.ConfirmingSink&lt;Order&gt;(), system);
+/// </code></example>
+public static class NamedStreams
+{
+    /// <summary>A source of a topic's objects since the last confirmation. It confirms objects of other types by itself.</summary>
+    /// <param name="topics">The topics of this node.</param>
+    /// <param name="topic">The topic.</param>
+    /// <param name="name">The subscription's name on this node.</param>
+    /// <param name="start">Where it begins the first time.</param>
+    /// <param name="onGap">Hears of messages that are lost. If it throws, the stream fails.</param>
+    /// <returns>The source, which completes when the subscription ends. Its materialized task ends when the subscription has begun.</returns>
+    public static Source<Confirmable<T>, Task> NamedSource<T>(
+        this HyperTokenTopics topics, string topic, string name, SubscriptionStart start, Action<SubscriptionGap> onGap)
+    {
+        ArgumentNullException.ThrowIfNull(topics);
+        return SourceOf<T>(topics.Peer, topics.FilterOf(topic), name, start, onGap).MapMaterializedValue(subscriber => subscriber.BegunAsync());
+    }
+
+    /// <summary>A source of the broadcasts since the last confirmation, the peer's own included.</summary>
+    /// <param name="peer">The peer.</param>
+    /// <param name="name">The subscription's name on this node.</param>
+    /// <param name="start">Where it begins the first time.</param>
+    /// <param name="onGap">Hears of messages that are lost. If it throws, the stream fails.</param>
+    /// <returns>The source, which completes when the subscription ends. Its materialized task ends when the subscription has begun.</returns>
+    public static Source<Confirmable<EnvelopeBody>, Task> NamedSource(this HyperTokenPeer peer, string name, SubscriptionStart start, Action<SubscriptionGap> onGap)
+    {
+        ArgumentNullException.ThrowIfNull(peer);
+        return SourceOf<EnvelopeBody>(peer, new ApplicationFilter(), name, start, onGap).MapMaterializedValue(subscriber => subscriber.BegunAsync());
+    }
+
+    /// <summary>A sink that confirms each element.</summary>
+    public static Sink<Confirmable<T>, Task<Done>> ConfirmingSink<T>() => Sink.ForEach<Confirmable<T>>(static element => element.Confirm());
+
+    internal static Source<Confirmable<T>, LogSubscriber> SourceOf<T>(
+        HyperTokenPeer peer, IMessageFilter filter, string name, SubscriptionStart start, Action<SubscriptionGap> onGap)
+    {
+        LogSubscriber.CheckName(name, nameof(name));
+        ArgumentNullException.ThrowIfNull(onGap);
+
+        // The buffer has room for all unconfirmed messages, and for a gap in every stream.
+        return Source.ActorRef<object>(peer.Settings.Log.MaxUnconfirmed + StreamCatalog.MaxStreams, OverflowStrategy.Fail)
+            .MapMaterializedValue(source => new LogSubscriber(peer, filter, name, source, isStream: true).Subscribe(start))
+            .SelectMany(received => ElementsOf<T>(received, onGap));
+    }
+
+    private static Confirmable<T>[] ElementsOf<T>(object received, Action<SubscriptionGap> onGap)
+    {
+        if (received is Confirmable { Message: T message } wanted)
+            return [new Confirmable<T>(message, wanted.MayBeRepeated, wanted.Confirm)];
+
+        if (received is Confirmable other)
+            other.Confirm();
+        else
+            onGap((SubscriptionGap)received);
+
+        return [];
+    }
+}

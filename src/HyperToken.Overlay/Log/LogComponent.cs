@@ -1,0 +1,248 @@
+using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Broadcast.Signatures;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Records;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>
+/// A peer's log: the broadcasts that it keeps, the named subscriptions that read them, and replay between peers. It runs beside
+/// <see cref="PeerComponent"/>, so that no broadcast waits for a disk. Inputs only note what has happened; the host calls
+/// <see cref="Advance"/> after one or many of them.
+/// </summary>
+internal sealed class LogComponent
+{
+    public const int MaxSubscriptions = 256;
+
+    /// <summary>A reader pauses after so many entries, so that a long replay holds up nothing else.</summary>
+    public const int EntriesPerTurn = 64;
+
+    private static readonly TimeSpan BusyTick = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan IdleTick = TimeSpan.FromSeconds(1);
+
+    private readonly LogContext _context;
+    private readonly StreamCatalog _catalog;
+    private readonly LogFile? _file;
+    private readonly LocalLog _local;
+    private readonly ChunkCollector _chunks;
+    private readonly SignatureChecks? _signatures;
+    private readonly LogRequests _requests;
+    private readonly HeadExchange _heads;
+    private readonly PageSender _sender;
+    private readonly PageFetcher _fetcher;
+    private readonly CursorKeepers _keepers;
+    private readonly LogReader? _filler;
+    private readonly List<LogReader> _readers = [];
+    private readonly Dictionary<CursorKey, NamedSubscription> _subscriptions = [];
+    private Instant _tickedAt;
+
+    /// <exception cref="IOException">The store cannot be read.</exception>
+    public LogComponent(LogContext context, ILogStore? store)
+    {
+        _context = context;
+        _catalog = new StreamCatalog(context);
+        _file = store is null ? null : new LogFile(context, store, _catalog);
+        _local = new LocalLog(context, _catalog, _file);
+        _chunks = new ChunkCollector(context);
+        _requests = new LogRequests(context);
+        if (context is { Self.IsSigned: true, Peer.Signatures: not SignaturePolicy.Off })
+            _signatures = new SignatureChecks(new ContactVerifier(new PeerCounters()), context.Peer.Signatures, new PeerCounters());
+
+        Partners = new LogPartners(context);
+        Copies = new DiskCopies(context, _catalog, _file, Partners, _requests);
+        _heads = new HeadExchange(context, _catalog, Partners, _requests, hasFile: store is not null);
+        _sender = new PageSender(context, _catalog, _local, _requests);
+        _fetcher = new PageFetcher(context, _local, Partners, _requests, _signatures);
+        _keepers = new CursorKeepers(context, _file, Partners, _requests);
+        _catalog.Changed += stream => _readers.ForEach(reader => reader.Follow(stream));
+        _catalog.Forgotten += stream => _readers.ForEach(reader => reader.OnForgotten(stream));
+        if (store is null)
+            return;
+
+        _filler = NewReader(new ReaderStart(Instant.Max(Instant.Zero, context.Now + -context.Settings.KeepFor), context.Now), onGap: static _ => { });
+        foreach (var track in _filler.Tracks)
+            track.MarkRead(track.Stream.Filled);
+    }
+
+    /// <summary>Hears of links and members.</summary>
+    public LogPartners Partners { get; }
+
+    /// <summary>Accepts publishers that wait for disks.</summary>
+    public DiskCopies Copies { get; }
+
+    public IReadOnlyCollection<NamedSubscription> Subscriptions => _subscriptions.Values;
+
+    /// <summary>The time at which <see cref="Advance"/> has to be called next, unless an input comes before. It may have passed.</summary>
+    public Instant NextDeadline { get; private set; }
+
+    /// <summary>A log that only answers others needs no partners.</summary>
+    private bool NeedsPartners => _file is not null || _subscriptions.Count > 0 || _keepers.KeepsAny || Copies.NextDeadline != Instant.Never;
+
+    /// <inheritdoc cref="LocalLog.ReadOwnRecent"/>
+    public IReadOnlyCollection<LogEntry> ReadOwnRecent() => _local.ReadOwnRecent();
+
+    /// <summary>Begins a subscription, or gives it another subscriber.</summary>
+    /// <param name="topic">The topic, or empty for a peer's handler.</param>
+    /// <param name="name">The name.</param>
+    /// <param name="start">Where it begins if it has no cursor.</param>
+    /// <param name="subscriber">The subscriber.</param>
+    /// <returns>False if there are <see cref="MaxSubscriptions"/> others.</returns>
+    public bool TrySubscribe(string topic, string name, ReaderStart start, ILogSubscriber subscriber)
+    {
+        var key = new CursorKey(_context.Settings.NodeName, topic, name);
+        if (!_subscriptions.ContainsKey(key) && _subscriptions.Count < MaxSubscriptions)
+            _subscriptions.Add(key, new NamedSubscription(_context, key, start, _catalog, _keepers, NewReader));
+
+        var subscription = _subscriptions.GetValueOrDefault(key);
+        subscription?.Attach(subscriber);
+        return subscription is not null;
+    }
+
+    public void OnNews(LogNews news)
+    {
+        foreach (var (id, last) in news.Evicted)
+        {
+            _catalog.Get(id).Evicted = last;
+            _catalog.Extend(_catalog.Get(id), last, last.At + _context.Settings.RememberFor);
+        }
+
+        foreach (var (entry, form) in news.Envelopes)
+        {
+            if (form is MessageForm.Whole or MessageForm.Unchecked)
+                OnBroadcast(entry, mayStore: form == MessageForm.Whole || (_file is not null && IsGenuine(entry)));
+            else if (form == MessageForm.Chunk && _chunks.Add(entry) is { } whole)
+                OnBroadcast(whole, mayStore: true);
+        }
+    }
+
+    public void OnFrame(PeerId sender, LogFrame frame)
+    {
+        if (Partners.Find(sender) is not { IsLinked: true } from)
+            return;
+
+        switch (frame.Message)
+        {
+            case { ListHeads: not null }:
+                _heads.OnListHeads(from, frame.Message);
+                break;
+            case { Read: not null }:
+                _sender.OnRead(from, frame.Message);
+                break;
+            case { FindCursor: not null } or { KeepCursor: not null }:
+                _keepers.OnRequest(from, frame.Message);
+                break;
+            case { CheckDisk: not null }:
+                Copies.OnCheck(from, frame.Message);
+                break;
+            default:
+                _requests.OnAnswer(from, frame.Message);
+                break;
+        }
+    }
+
+    /// <summary>Does everything that the inputs have made possible, and everything that is due.</summary>
+    public void Advance()
+    {
+        if (_context.Now >= _tickedAt + IdleTick || (Partners.IsStale && NeedsPartners))
+            Tick();
+
+        var hasMore = FillFile();
+        _file?.Advance();
+        foreach (var (key, subscription) in _subscriptions)
+        {
+            subscription.Advance();
+            if (subscription.HasEnded && _subscriptions.Remove(key))
+            {
+                _readers.Remove(subscription.Reader!);
+                subscription.Detach();
+            }
+        }
+
+        Copies.Advance();
+        _sender.Advance();
+        _local.Evict();
+
+        var isWaiting = _filler?.IsBehind == true || Subscriptions.Any(static each => each.IsWaiting);
+        NextDeadline = Instant.EarliestOf(
+            hasMore ? _context.Now : isWaiting ? _context.Now + BusyTick : Instant.Never,
+            _tickedAt + IdleTick,
+            Instant.EarliestOf(Subscriptions, static each => each.NextDeadline),
+            _file?.NextDeadline ?? Instant.Never,
+            Copies.NextDeadline,
+            _sender.NextDeadline);
+    }
+
+    /// <summary>Writes what waits for the file, and ends every wait and every subscription.</summary>
+    public void Close(Exception cause)
+    {
+        _file?.Commit();
+        _file?.Advance();
+        Copies.FailAll(cause);
+        foreach (var subscription in Subscriptions)
+            subscription.Detach();
+    }
+
+    public LogReport Report() => new(
+        _context.Settings.NodeName, _heads.HasTwin, _file?.Bytes, _file?.Failure?.Message, _context.Counters with { }, [.. Subscriptions.Select(each => each.Report())]);
+
+    private LogReader NewReader(ReaderStart start, Action<LogGap> onGap)
+    {
+        var reader = new LogReader(_context, _local, _fetcher, _chunks, start, onGap);
+        foreach (var stream in _catalog.All)
+            reader.Follow(stream);
+
+        _readers.Add(reader);
+        return reader;
+    }
+
+    private void OnBroadcast(LogEntry entry, bool mayStore)
+    {
+        var stream = _local.Add(entry, mayStore);
+        stream.LastAt = Instant.Max(stream.LastAt, entry.At);
+        stream.Arrivals.Add(entry.Last - entry.First + 1, entry.At);
+        foreach (var reader in _readers)
+            reader.OnBroadcast(stream, entry);
+        if (stream.IsOwn)
+            Copies.OnOwnEntry(entry);
+    }
+
+    private bool IsGenuine(LogEntry entry)
+    {
+        var isGenuine = entry.Envelopes().All(envelope => _signatures!.IsGenuine(envelope, envelope.OpenAll()));
+        _context.Counters.Refused += isGenuine ? 0 : 1;
+        return isGenuine;
+    }
+
+    private void Tick()
+    {
+        _tickedAt = _context.Now;
+        _requests.Expire();
+        _catalog.Expire();
+        _chunks.Expire();
+        Copies.Expire();
+        Partners.Expire();
+        if (!NeedsPartners)
+            return;
+
+        Partners.Choose();
+        _heads.Advance();
+        _keepers.HandOver();
+    }
+
+    /// <summary>Walks on through the streams, which fetches what the file lacks. Returns true if it could go on at once.</summary>
+    private bool FillFile()
+    {
+        for (var budget = EntriesPerTurn; budget > 0; budget--)
+        {
+            if (_file is not { Failure: null } || _filler!.Peek() is not var (track, entry))
+                return false;
+
+            track.MarkRead(track.Stream.Filled = entry.Last);
+            _file.Save(track.Stream);
+        }
+
+        return true;
+    }
+}

@@ -1,0 +1,62 @@
+using Google.Protobuf;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>The surroundings that all parts of one log share.</summary>
+/// <param name="Self">The peer.</param>
+/// <param name="IsMember">Whether it belongs to a cluster. Then it believes only other members.</param>
+/// <param name="Settings">The settings of the log.</param>
+/// <param name="Peer">The settings of the peer.</param>
+/// <param name="Output">The host.</param>
+internal sealed record LogContext(Contact Self, bool IsMember, LogSettings Settings, PeerSettings Peer, ILogOutput Output)
+{
+    /// <summary>The time, which the host sets before each call. It goes into files, so it counts from 1970 and not from the start.</summary>
+    public required Instant Now { get; set; }
+
+    public LogCounters Counters { get; } = new();
+
+    /// <summary>The most that one answer to a read may hold.</summary>
+    public int PageBytes => Math.Min(256 << 10, Peer.Broadcast.MaxFramePayloadBytes);
+
+    public ulong AgeOf(Instant time) => (ulong)Math.Max(0, Now.Micros - time.Micros);
+
+    /// <summary>The result is late by the time that the age has travelled, and never early.</summary>
+    public Instant TimeOf(ulong age) => new(Now.Micros - (long)Math.Min(age, (ulong)Now.Micros));
+}
+
+/// <summary>The services that a log needs of its host. No call may enter the log again.</summary>
+internal interface ILogOutput
+{
+    /// <summary>Sends a frame over an open link, or drops it.</summary>
+    void Send(Contact to, LogFrame frame);
+
+    /// <summary>Opens a link.</summary>
+    void Connect(Contact to);
+
+    /// <summary>Opens a link to a member of the cluster, or calls <see cref="LogPartners.OnVacant"/>.</summary>
+    void ConnectToMember(string node);
+
+    /// <summary>Looks up the peers closest to an id, and passes them to <see cref="LogPartners.OnLookedUp"/>.</summary>
+    void LookUp(PeerId target);
+
+    /// <summary>Warns the operator. A host may leave out warnings that repeat a subject.</summary>
+    void Warn(string subject, string message);
+}
+
+/// <summary>Writes and reads the ids of streams in log.proto.</summary>
+internal static class StreamBytes
+{
+    public static ByteString ToBytes(this StreamId stream)
+    {
+        Span<byte> bytes = stackalloc byte[StreamId.Size];
+        stream.Write(bytes);
+        return ByteString.CopyFrom(bytes);
+    }
+
+    /// <summary><see cref="LogFrame"/> has checked the length.</summary>
+    public static StreamId ToStream(this ByteString bytes) => StreamId.Read(bytes.Span);
+}

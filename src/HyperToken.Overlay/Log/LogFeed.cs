@@ -1,0 +1,91 @@
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Chunks;
+using HyperToken.Overlay.Broadcast.Repair;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>
+/// Passes the broadcasts that a peer keeps to its log. It runs in the peer's thread, and its results may go to another. The first news
+/// hold all that the peer remembers, so a log may start when it is first needed.
+/// </summary>
+internal sealed class LogFeed
+{
+    private readonly MessageMemory _memory;
+    private readonly TimeSpan _offset;
+    private readonly List<HeldMessage> _fresh = [];
+    private (StreamId, DatedNumber)[] _evicted;
+
+    /// <param name="memory">The peer's memory.</param>
+    /// <param name="now">The time by the peer's clock.</param>
+    /// <param name="offset">How far the log's clock is ahead of that.</param>
+    public LogFeed(MessageMemory memory, Instant now, TimeSpan offset)
+    {
+        (_memory, _offset) = (memory, offset);
+        for (var i = 0; i < memory.Window.Count; i++)
+            _fresh.Add(memory.Window[i]);
+
+        _evicted = [.. FindEvicted(now)];
+        memory.Fresh = _fresh;
+    }
+
+    /// <summary>Takes what has arrived since the last call, which may be <see cref="LogNews.None"/>. Call it between the peer's turns.</summary>
+    public LogNews Take()
+    {
+        if (_fresh.Count == 0 && _evicted.Length == 0)
+            return LogNews.None;
+
+        var news = new LogNews(_fresh.ConvertAll(held => (EntryOf(held), held.Form)), _evicted);
+        _fresh.Clear();
+        _evicted = [];
+        return news;
+    }
+
+    /// <summary>
+    /// Gives the peer its own messages from before a restart, so that repair offers them when it has joined. They keep their numbers and
+    /// their age, so no peer delivers one twice.
+    /// </summary>
+    public void Restore(IEnumerable<LogEntry> own, Instant now)
+    {
+        _memory.Fresh = null;
+        foreach (var entry in own)
+        {
+            foreach (var envelope in entry.Envelopes())
+            {
+                if (envelope.TryOpenAll(out var messages))
+                    _memory.TryHold(envelope, messages, now, out _, toldAge: now + _offset - entry.At);
+            }
+        }
+
+        _memory.Fresh = _fresh;
+    }
+
+    private IEnumerable<(StreamId, DatedNumber)> FindEvicted(Instant now)
+    {
+        var kept = _fresh.GroupBy(held => held.Stream).ToDictionary(stream => stream.Key, stream => stream.Min(held => held.Sequence));
+        var large = _fresh.Where(held => held.IsChunk).Select(held => Envelope.FromWire(held.Envelope.Bytes).OpenAll()[0])
+            .Select(chunk => (StreamId.Of(chunk.Origin, Chunk.OtherStream(chunk.Incarnation)), chunk.Chunk!.Message)).ToHashSet();
+        var evictedBefore = Instant.Max(_memory.CompleteSince, now + -_memory.Keeps) + _offset;
+        var streams = _memory.StreamTable;
+        for (var place = Math.Max(0, streams.Count - (StreamCatalog.MaxStreams / 2)); place < streams.Count; place++)
+        {
+            var id = streams[place].Id;
+            var last = kept.TryGetValue(id, out var first) ? first - 1 : streams[place].Received.Last;
+            while (large.Contains((id, last)))
+                last--;
+
+            if (!streams[place].IsOfChunks && _memory.Has(id, last))
+                yield return (id, new DatedNumber(last, evictedBefore));
+        }
+    }
+
+    private LogEntry EntryOf(HeldMessage held) =>
+        new(held.Stream, held.Sequence, held.Envelope.Range.Last, held.ReceivedAt + _offset, held.Envelope.Bytes, IsChunked: false);
+}
+
+/// <summary>A peer's news for its log.</summary>
+/// <param name="Envelopes">The broadcasts that it has received or published. Each chunk is still an entry of its own.</param>
+/// <param name="Evicted">For each stream, the last message that had left its memory before the log started.</param>
+internal sealed record LogNews(IReadOnlyList<(LogEntry Entry, MessageForm Form)> Envelopes, IReadOnlyList<(StreamId Stream, DatedNumber Last)> Evicted)
+{
+    public static readonly LogNews None = new([], []);
+}

@@ -1,0 +1,52 @@
+namespace HyperToken.Overlay.Log;
+
+/// <summary>A log as it was at one moment.</summary>
+/// <param name="NodeName">The name to which this node's cursors belong.</param>
+/// <param name="HasTwin">Whether another live node has that name.</param>
+/// <param name="FileBytes">The size of the file's content, or null without a file.</param>
+/// <param name="FileFailure">Why the file cannot be written, or null if it can.</param>
+/// <param name="Counters">The sums since the start.</param>
+/// <param name="Subscriptions">The named subscriptions of this node.</param>
+internal sealed record LogReport(
+    string NodeName, bool HasTwin, long? FileBytes, string? FileFailure, LogCounters Counters, IReadOnlyList<SubscriptionReport> Subscriptions);
+
+/// <summary>How far a named subscription is behind.</summary>
+/// <param name="Topic">Its topic, or empty for a peer's handler.</param>
+/// <param name="Name">Its name.</param>
+/// <param name="State">The thing that it waits for, if any.</param>
+/// <param name="Behind">The broadcasts beyond its last confirmation. Those of other topics count until it has passed them.</param>
+/// <param name="Delay">The age of the oldest of them.</param>
+/// <param name="Unconfirmed">The messages that the subscriber has and has not confirmed.</param>
+/// <param name="Gaps">The gaps reported since the start.</param>
+internal sealed record SubscriptionReport(string Topic, string Name, SubscriptionState State, long Behind, TimeSpan Delay, int Unconfirmed, long Gaps);
+
+internal enum SubscriptionState
+{
+    Running,
+
+    /// <summary>It waits for the cluster, or for the answers of other peers.</summary>
+    Starting,
+
+    /// <summary>Neither the file nor a member accepts its cursor, so it pauses.</summary>
+    CursorNotSaved,
+
+    NoSubscriber,
+}
+
+internal sealed record LogCounters
+{
+    /// <summary>Messages read from the logs of other peers.</summary>
+    public long Replayed { get; set; }
+
+    /// <summary>Bytes that other peers have read from this log.</summary>
+    public long BytesSent { get; set; }
+
+    /// <summary>Frames and entries that were forged, malformed, or sent by a peer without the right to.</summary>
+    public long Refused { get; set; }
+
+    /// <summary>Entries, frames, streams and cursors for which there was no room.</summary>
+    public long Dropped { get; set; }
+
+    /// <summary>Reads and writes of the file that have failed.</summary>
+    public long FileFailures { get; set; }
+}

@@ -1,0 +1,144 @@
+using Google.Protobuf;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>
+/// Asks the partners how far each stream has come, and answers that question. So a log learns of messages that no later one reveals:
+/// the last of a publisher, and whole lives that it has missed.
+/// </summary>
+internal sealed class HeadExchange(LogContext context, StreamCatalog catalog, LogPartners partners, LogRequests requests, bool hasFile)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxRemembered = TimeSpan.FromDays(4000);
+
+    private Instant _twinUntil;
+
+    /// <summary>Whether another live node has this node's name.</summary>
+    public bool HasTwin => context.Now < _twinUntil;
+
+    public void Advance()
+    {
+        foreach (var peer in partners.All.Where(each => each.IsLinked && each.SurveyAt <= context.Now))
+        {
+            peer.SurveyedVersion = peer.IsSurveyed ? peer.SurveyedVersion : 0;
+            Ask(peer, pagesLeft: 2 * StreamCatalog.MaxStreams / LogFrame.MaxItems);
+        }
+    }
+
+    public void OnListHeads(LogPeer from, LogMessage request)
+    {
+        var asked = request.ListHeads;
+        SetHasFile(from, asked.HasFile);
+        var changed = catalog.All.Where(stream => stream.Version > asked.After && stream.Last > 0).OrderBy(stream => stream.Version).Take(LogFrame.MaxItems).ToArray();
+        var files = partners.Known.Where(peer => peer is { HasFile: true, IsSilent: false } && peer != from && partners.Trusts(peer)).Take(LogFrame.MaxFiles);
+        var list = new HeadList
+        {
+            Heads = { changed.Select(HeadOf) },
+            Version = changed.Length > 0 ? changed[^1].Version : asked.After,
+            HasMore = changed.Length == LogFrame.MaxItems,
+            HasFile = hasFile,
+            Files = { files.Select(peer => ContactCodec.ToRecord(peer.Contact).ToByteString()) },
+            HasTwin = partners.Trusts(from) && IsNameTaken(from, asked.Node),
+        };
+        requests.Answer(from, request, new LogMessage { Heads = list });
+    }
+
+    private static Contact? ReadContact(ByteString bytes)
+    {
+        try
+        {
+            return ContactCodec.TryRead(ContactRecord.Parser.ParseFrom(bytes), out var contact) ? contact : null;
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return null;
+        }
+    }
+
+    private void Ask(LogPeer peer, int pagesLeft)
+    {
+        peer.SurveyAt = Instant.Never;
+        var request = new ListHeads { After = peer.SurveyedVersion, HasFile = hasFile, Node = context.Settings.NodeName };
+        requests.Ask(peer, new LogMessage { ListHeads = request }, answer =>
+        {
+            peer.SurveyAt = answer is null ? context.Now : context.Now + Interval;
+            if (answer?.Heads is { } list)
+                OnHeads(peer, list);
+
+            if (answer?.Heads?.HasMore == true && pagesLeft > 0)
+                Ask(peer, pagesLeft - 1);
+            else
+                peer.IsSurveyed |= answer is not null;
+        });
+    }
+
+    private void OnHeads(LogPeer from, HeadList list)
+    {
+        from.SurveyedVersion = list.Version;
+        SetHasFile(from, list.HasFile);
+        foreach (var head in list.Heads)
+            Learn(head);
+        foreach (var contact in list.Files.Select(ReadContact).OfType<Contact>())
+            partners.OnReferral(contact);
+        if (list.HasTwin)
+            WarnOfTwin();
+    }
+
+    private Head HeadOf(LogStream stream) => new()
+    {
+        Stream = stream.Id.ToBytes(),
+        Publisher = ByteString.CopyFrom(stream.Publisher?.ToByteArray() ?? []),
+        Last = stream.Last,
+        FirstAge = context.AgeOf(stream.FirstAt),
+        LastAge = context.AgeOf(stream.LastAt),
+        RememberFor = (ulong)Math.Max(0, stream.ForgetAt.Micros - context.Now.Micros),
+    };
+
+    private void Learn(Head head)
+    {
+        var forgetAt = context.Now + TimeSpan.FromMicroseconds(Math.Min(head.RememberFor, MaxRemembered.TotalMicroseconds));
+        if (catalog.Find(head.Stream.ToStream()) is null && !catalog.Admits(forgetAt))
+        {
+            context.Counters.Dropped += head.RememberFor > 0 ? 1 : 0;
+            return;
+        }
+
+        var stream = catalog.Get(head.Stream.ToStream());
+        stream.Publisher ??= head.Publisher.IsEmpty ? null : new PeerId(head.Publisher.Span);
+        stream.FirstAt = Instant.Min(stream.FirstAt, context.TimeOf(head.FirstAge));
+        catalog.Extend(stream, new DatedNumber(head.Last, context.TimeOf(head.LastAge)), forgetAt);
+    }
+
+    private void SetHasFile(LogPeer peer, bool value)
+    {
+        partners.IsStale |= peer.HasFile != value;
+        peer.HasFile = value;
+    }
+
+    /// <summary>Two peers of one name live at the same time if one speaks before and after the other. Otherwise it is a restart.</summary>
+    private bool IsNameTaken(LogPeer asker, string name)
+    {
+        if (name.Length == 0)
+            return false;
+        if (name == context.Settings.NodeName)
+        {
+            WarnOfTwin();
+            return true;
+        }
+
+        var since = Instant.Max(asker.Named?.FirstAt ?? context.Now, context.Now + (-2 * Interval));
+        asker.Named = (name, since, context.Now);
+        return partners.Known.Any(other => other != asker && other.Named is { } named && named.Name == name && named.LastAt > since);
+    }
+
+    private void WarnOfTwin()
+    {
+        _twinUntil = context.Now + (5 * Interval);
+        context.Output.Warn(
+            nameof(HasTwin),
+            $"Another live node is named '{context.Settings.NodeName}' too, so both may miss messages after a restart. Give each its own hypertoken.log.node-name.");
+    }
+}

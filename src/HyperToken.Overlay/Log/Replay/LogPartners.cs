@@ -1,0 +1,200 @@
+using System.Security.Cryptography;
+using System.Text;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>
+/// Chooses the few peers that a log asks, and keeps links to them: some neighbours, the peers with a file, and the directory. That is a
+/// handful of peers which every log asks, so that they know all files. A member of a cluster chooses only members.
+/// </summary>
+internal sealed class LogPartners(LogContext context)
+{
+    private const int Neighbours = 5;
+    private const int DirectorySize = 3;
+    private static readonly PeerId DirectoryId = HashOf("hypertoken log directory");
+    private static readonly TimeSpan LookUpInterval = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan DialInterval = TimeSpan.FromSeconds(2);
+
+    private readonly OrderedDictionary<PeerId, LogPeer> _peers = [];
+    private Member[]? _members;
+    private Member[] _unlinked = [];
+    private LogPeer[]? _directory;
+    private Instant _lookUpAt;
+    private Instant _dialAt;
+
+    /// <summary>The partners. Members come in the order in which they keep this node's cursors.</summary>
+    public IReadOnlyList<LogPeer> All { get; private set; } = [];
+
+    /// <summary>Every peer that is linked or wanted.</summary>
+    public IEnumerable<LogPeer> Known => _peers.Values;
+
+    /// <summary>Whether <see cref="Choose"/> has to be called again.</summary>
+    public bool IsStale { get; set; } = true;
+
+    /// <summary>Whether a member that should be a partner has no link.</summary>
+    public bool LacksMembers => _unlinked.Length > 0;
+
+    /// <summary>Whether the partners are known, and each has listed its streams or had its time to.</summary>
+    public bool IsSurveyed => !IsStale
+        && (context.IsMember ? _members is not null : _directory is not null)
+        && _unlinked.All(member => context.Now - member.WantedSince > LogRequests.Timeout)
+        && All.All(peer => peer.IsSurveyed || peer.SilentSince + LogRequests.Timeout < context.Now);
+
+    public LogPeer? Find(PeerId id) => _peers.GetValueOrDefault(id);
+
+    /// <summary>Whether this log may ask a peer, and believe it.</summary>
+    public bool Trusts(LogPeer peer) => peer.KnowsLog && (!context.IsMember || !peer.IsLinked || peer.Node is not null);
+
+    /// <param name="contact">The other side.</param>
+    /// <param name="node">Its address in the cluster if the link proves that it is a member, otherwise null.</param>
+    /// <param name="knowsLog">Whether it accepts log frames.</param>
+    public void OnLinkOpened(Contact contact, string? node, bool knowsLog)
+    {
+        // A lookup without any link has found nobody.
+        if (!Known.Any(each => each.IsLinked))
+            (_directory, _lookUpAt) = (null, Instant.Zero);
+
+        var peer = Get(contact);
+        (peer.Contact, peer.Node, peer.KnowsLog, peer.IsLinked, peer.SilentSince) = (contact, node, knowsLog, true, Instant.Never);
+        (peer.IsSurveyed, peer.SurveyAt, IsStale) = (false, Instant.Zero, true);
+    }
+
+    public void OnLinkClosed(PeerId id)
+    {
+        if (Find(id) is { } peer)
+            (peer.IsLinked, peer.SilentSince, IsStale) = (false, Instant.Min(peer.SilentSince, context.Now), true);
+    }
+
+    /// <summary>Sets the other members of the cluster, reachable or not. Call it only while this node is a member itself.</summary>
+    public void OnMembers(IEnumerable<string> nodes)
+    {
+        // Rendezvous hashing: each life of this node finds the same members first.
+        var known = (_members ?? []).ToDictionary(member => member.Node);
+        var members = nodes.Distinct().Select(node => known.GetValueOrDefault(node) ?? new Member(node, HashOf($"{context.Settings.NodeName}\n{node}"), HashOf(node)));
+        (_members, IsStale) = ([.. members.OrderBy(member => member.Rank)], true);
+    }
+
+    /// <summary>Notes that a member runs no peer.</summary>
+    public void OnVacant(string node)
+    {
+        if (_members?.FirstOrDefault(each => each.Node == node) is { } member)
+            (member.VacantUntil, member.WantedSince, IsStale) = (context.Now + LookUpInterval, Instant.Never, true);
+    }
+
+    public void OnLookedUp(IEnumerable<Contact> closest) =>
+        (_directory, IsStale) = ([.. closest.Where(contact => contact.Id != context.Self.Id && Find(contact.Id)?.KnowsLog != false).Take(DirectorySize).Select(Get)], true);
+
+    /// <summary>Notes a peer that has a file, by the word of a partner.</summary>
+    public void OnReferral(Contact contact)
+    {
+        if (contact.Id == context.Self.Id || Find(contact.Id) is { HasFile: true } or { IsSurveyed: true } || Known.Count(peer => peer.HasFile) >= 2 * LogFrame.MaxFiles)
+            return;
+        if (Find(contact.Id) is not null || (contact.IsDialable && (!context.Self.IsSigned || contact.Verify())))
+            (Get(contact).HasFile, IsStale) = (true, true);
+    }
+
+    /// <summary>Forgets peers without a link. One with a file may only be restarting, and readers wait for it for a while.</summary>
+    public void Expire()
+    {
+        foreach (var peer in Known.Where(each => !each.IsLinked).ToArray())
+        {
+            if (!(peer.HasFile || _directory?.Contains(peer) == true) || peer.SilentSince + context.Settings.GapTimeout < context.Now)
+                _peers.Remove(peer.Contact.Id);
+        }
+
+        _directory = _directory is null ? null : [.. _directory.Where(peer => Find(peer.Contact.Id) == peer)];
+    }
+
+    public void Choose()
+    {
+        var files = Known.Where(peer => peer.HasFile && Trusts(peer)).OrderBy(peer => peer.IsSilent).Take(LogFrame.MaxFiles);
+        var before = All;
+        All = [.. (context.IsMember ? ChooseMembers() : ChooseNeighbours()).Union(files)];
+        IsStale = false;
+
+        var dialsAgain = context.Now >= _dialAt;
+        if (dialsAgain)
+            _dialAt = context.Now + DialInterval;
+
+        foreach (var peer in All.Where(each => each is { IsLinked: false, Node: null, Contact.IsDialable: true } && (dialsAgain || !before.Contains(each))))
+            context.Output.Connect(peer.Contact);
+
+        foreach (var member in _unlinked.Where(each => dialsAgain || each.WantedSince == Instant.Never))
+        {
+            member.WantedSince = Instant.Min(member.WantedSince, context.Now);
+            context.Output.ConnectToMember(member.Node);
+        }
+    }
+
+    private static PeerId HashOf(string text) => new(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+
+    private IEnumerable<LogPeer> ChooseNeighbours()
+    {
+        if (context.Now >= _lookUpAt)
+        {
+            _lookUpAt = context.Now + LookUpInterval;
+            context.Output.LookUp(DirectoryId);
+        }
+
+        return Known.Where(peer => peer.IsLinked && Trusts(peer)).Take(Neighbours).Union((_directory ?? []).Where(Trusts));
+    }
+
+    private IEnumerable<LogPeer> ChooseMembers()
+    {
+        // The link to a node's earlier life may still be open, so the latest counts.
+        var linked = Known.Where(peer => peer.IsLinked).ToLookup(peer => peer.Node);
+        foreach (var member in (_members ?? []).Where(each => linked.Contains(each.Node)))
+            (member.WantedSince, member.VacantUntil) = (Instant.Never, Instant.Zero);
+
+        var able = (_members ?? []).Where(member => linked[member.Node].LastOrDefault()?.KnowsLog ?? context.Now >= member.VacantUntil).ToArray();
+        var wanted = able.Take(Neighbours).Union(able.OrderBy(member => member.DirectoryRank).Take(DirectorySize)).ToArray();
+        _unlinked = Array.FindAll(wanted, member => !linked.Contains(member.Node));
+        return wanted.SelectMany(member => linked[member.Node].TakeLast(1));
+    }
+
+    private LogPeer Get(Contact contact) => Find(contact.Id) ?? (_peers[contact.Id] = new LogPeer(contact) { SilentSince = context.Now });
+
+    private sealed record Member(string Node, PeerId Rank, PeerId DirectoryRank)
+    {
+        public Instant VacantUntil { get; set; }
+
+        public Instant WantedSince { get; set; } = Instant.Never;
+    }
+}
+
+/// <summary>Another peer, as a log knows it.</summary>
+internal sealed class LogPeer(Contact contact)
+{
+    public Contact Contact { get; set; } = contact;
+
+    /// <summary>Its address in this node's cluster, or null if it is no member.</summary>
+    public string? Node { get; set; }
+
+    public bool IsLinked { get; set; }
+
+    /// <summary>Assumed until a link shows otherwise.</summary>
+    public bool KnowsLog { get; set; } = true;
+
+    public bool HasFile { get; set; }
+
+    /// <summary>The time since which it has had no link or given no answer, or never.</summary>
+    public Instant SilentSince { get; set; }
+
+    public bool IsSilent => SilentSince != Instant.Never;
+
+    /// <summary>Whether it has listed all its streams since its link opened.</summary>
+    public bool IsSurveyed { get; set; }
+
+    /// <summary>The version of the last head that it has listed.</summary>
+    public ulong SurveyedVersion { get; set; }
+
+    public Instant SurveyAt { get; set; }
+
+    /// <summary>Its node name, and when it has first and last given it.</summary>
+    public (string Name, Instant FirstAt, Instant LastAt)? Named { get; set; }
+
+    /// <summary>How often the size of its pages was halved, because they came too late.</summary>
+    public int PageHalvings { get; set; }
+}

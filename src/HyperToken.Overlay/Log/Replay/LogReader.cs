@@ -1,0 +1,234 @@
+using HyperToken.Overlay.Identity;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>
+/// Walks through all streams, each in order and the oldest entry first. At a hole it has the missing messages fetched, and reports a
+/// gap if nobody has them. Each named subscription has a reader, and so has the file, which fills its own holes that way.
+/// </summary>
+internal sealed class LogReader(LogContext context, LocalLog local, PageFetcher fetcher, ChunkCollector chunks, ReaderStart start, Action<LogGap> onGap)
+{
+    private const int ReadAheadBytes = 64 << 10;
+
+    /// <summary>Most holes are broadcasts that a later one has overtaken, and close by themselves within this time.</summary>
+    private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan AskAgainAfter = TimeSpan.FromSeconds(1);
+
+    private readonly Dictionary<LogStream, Track> _tracks = [];
+    private readonly HashSet<Track> _behind = [];
+
+    public IReadOnlyCollection<Track> Tracks => _tracks.Values;
+
+    public bool IsBehind => _behind.Count > 0;
+
+    /// <summary>Notes that a stream may have more to read, and returns its track.</summary>
+    public Track Follow(LogStream stream)
+    {
+        if (!_tracks.TryGetValue(stream, out var track))
+            _tracks.Add(stream, track = new Track(stream));
+
+        if (_behind.Add(track) && track.Position.Read > 0)
+            track.NextAt = stream.LastAt;
+
+        return track;
+    }
+
+    /// <summary>Goes back for a broadcast that was skipped on another peer's word. So no lie can silence a publisher.</summary>
+    public void OnBroadcast(LogStream stream, LogEntry entry)
+    {
+        var track = Follow(stream);
+        if (entry.Last > track.Position.Read && entry.First <= track.Position.Skipped && entry.At >= start.Since)
+            track.Seek(track.Position with { Skipped = 0 });
+    }
+
+    public void OnForgotten(LogStream stream)
+    {
+        if (_tracks.Remove(stream, out var track) && _behind.Remove(track) && track.IsBehind && stream.LastAt >= start.Since)
+            Skip(track, stream.Last);
+    }
+
+    /// <summary>Returns the entry with the next message, or null if none is here yet. The caller moves the track on.</summary>
+    public (Track Track, LogEntry Entry)? Peek()
+    {
+        (Track Track, LogEntry Entry)? oldest = null;
+        do
+        {
+            var firstEnd = FirstEnd();
+            foreach (var track in _behind)
+            {
+                if (track.Stream.FirstAt <= firstEnd && NextOf(track) is { } entry && !(oldest?.Entry.At <= entry.At))
+                    oldest = (track, entry);
+            }
+        }
+        while (_behind.RemoveWhere(static track => !track.IsBehind) > 0);
+
+        return oldest;
+    }
+
+    /// <summary>Passes over the messages up to a number, and reports them.</summary>
+    public void Skip(Track track, ulong last)
+    {
+        if (last != track.LastGapEnd && !(IsHistory(track) && start.Since == Instant.Zero))
+            onGap(new LogGap(track.Stream.Publisher, track.Next, last));
+
+        track.LastGapEnd = last;
+        track.Seek(track.Position with { Skipped = last });
+    }
+
+    /// <summary>
+    /// Returns the earliest time at which an unread stream ends. Streams that began later wait for it: they may be the next life of the
+    /// same publisher, under another key. A hole that nobody can be asked about holds them up only for a while.
+    /// </summary>
+    private Instant FirstEnd()
+    {
+        var first = Instant.Never;
+        foreach (var track in _behind)
+        {
+            if (!(track.StuckSince + (2 * context.Settings.GapTimeout) < context.Now))
+                first = Instant.Min(first, track.Stream.LastAt);
+        }
+
+        return first;
+    }
+
+    private LogEntry? NextOf(Track track)
+    {
+        while (track.IsBehind)
+        {
+            var entry = ReadAhead(track);
+            if (entry?.First <= track.Next)
+            {
+                (track.Hole, track.StuckSince, track.NextAt) = (null, Instant.Never, entry.At);
+                return entry;
+            }
+
+            if (track.IsBehind && !TryPass(track, last: entry?.First - 1 ?? track.Stream.Last))
+                break;
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns the first local entry that is still unread, which may lie beyond a hole.</summary>
+    private LogEntry? ReadAhead(Track track)
+    {
+        var stream = track.Stream;
+        if ((track.Ahead.TryPeek(out var entry) && entry.First <= track.Next) || track.Searched == (track.Next, stream.Additions, stream.Version))
+            return entry;
+
+        if (track.Position.Read == 0)
+            track.Position = new Position(Read: 0, Math.Max(track.Position.Skipped, local.LastBefore(stream, start.Since).Number));
+
+        track.Searched = (track.Next, stream.Additions, stream.Version);
+        track.Ahead.Clear();
+        if (track.IsBehind)
+            local.Read(stream, track.Next, ReadAheadBytes / _behind.Count).ForEach(track.Ahead.Enqueue);
+
+        return track.Ahead.TryPeek(out entry) ? entry : null;
+    }
+
+    /// <summary>Works on the hole at which a track stands. Returns true if the track has moved past it.</summary>
+    private bool TryPass(Track track, ulong last)
+    {
+        var hole = track.Hole?.First == track.Next ? track.Hole : OpenHole(track);
+        hole.Last = last;
+        if (hole.TooOld > 0)
+        {
+            track.Seek(track.Position with { Skipped = hole.TooOld });
+            return true;
+        }
+
+        if (context.Now < hole.AskAt || chunks.IsArriving(hole.Stream.Id, hole.First) || fetcher.TryFill(hole))
+            return false;
+
+        if (IsGap(track, hole))
+        {
+            Skip(track, last);
+            return true;
+        }
+
+        hole.Lacking.Clear();
+        hole.AskAt = context.Now + AskAgainAfter;
+        return false;
+    }
+
+    private Hole OpenHole(Track track)
+    {
+        // Holes that were known together wait together, not one after the other.
+        if (track.Next > track.Known.Number)
+            track.Known = new DatedNumber(track.Stream.Last, track.Stream.GrewAt);
+
+        track.StuckSince = context.Now;
+        return track.Hole = new Hole(track.Stream, track.Next, track.Position.Read == 0 ? start.Since : Instant.Zero, track.Known.At) { AskAt = track.Known.At + Grace };
+    }
+
+    /// <summary>Decides about a hole that no peer could fill. One that has the messages may be restarting, or this peer may be cut off.</summary>
+    private bool IsGap(Track track, Hole hole)
+    {
+        var isOverdue = context.Now - hole.KnownSince >= context.Settings.GapTimeout;
+        var wasHere = hole.Last <= Math.Max(hole.Stream.Evicted.Number, hole.Stream.Filled);
+        return IsHistory(track) || hole.Last == hole.Stream.Evicted.Number || (isOverdue && (wasHere || hole.Lacking.Count > 0));
+    }
+
+    /// <summary>Whether a reader that starts in the past has yet to find the oldest kept message of a stream.</summary>
+    private bool IsHistory(Track track) => track.Position.Read == 0 && start.Since < start.CreatedAt && track.Stream.FirstAt < start.CreatedAt;
+}
+
+/// <summary>Where a reader begins in streams that it has not read yet.</summary>
+/// <param name="Since">It wants no earlier messages. With zero it wants all that is kept.</param>
+/// <param name="CreatedAt">The time at which its first life began.</param>
+internal readonly record struct ReaderStart(Instant Since, Instant CreatedAt);
+
+/// <summary>Messages that nobody keeps any more. The numbers are 0 if not even those are known.</summary>
+internal sealed record LogGap(PeerId? Publisher, ulong First, ulong Last);
+
+/// <summary>A place in a stream.</summary>
+/// <param name="Read">The last message that was read.</param>
+/// <param name="Skipped">The last message that was passed over. Unlike the other number, no signature proves this one.</param>
+internal readonly record struct Position(ulong Read, ulong Skipped)
+{
+    public ulong Next => Math.Max(Read, Skipped) + 1;
+}
+
+/// <summary>One reader's progress in one stream.</summary>
+internal sealed class Track(LogStream stream)
+{
+    public LogStream Stream => stream;
+
+    public Position Position { get; set; }
+
+    public ulong Next => Position.Next;
+
+    public bool IsBehind => Next <= stream.Last;
+
+    /// <summary>The time of the entry at which the reader stands, or of the one before a hole.</summary>
+    public Instant NextAt { get; set; }
+
+    public Queue<LogEntry> Ahead { get; } = [];
+
+    /// <summary>The state in which the local log was last searched. Another search would find the same.</summary>
+    public (ulong Next, long Additions, ulong Version) Searched { get; set; }
+
+    public Hole? Hole { get; set; }
+
+    public Instant StuckSince { get; set; } = Instant.Never;
+
+    /// <summary>A head of the stream, and when the log learned of it.</summary>
+    public DatedNumber Known { get; set; }
+
+    public ulong LastGapEnd { get; set; }
+
+    /// <summary>Moves on, and lets go of the entries that are read.</summary>
+    public void MarkRead(ulong number)
+    {
+        Position = new Position(number, Skipped: 0);
+        while (Ahead.TryPeek(out var entry) && entry.Last <= number)
+            Ahead.Dequeue();
+    }
+
+    public void Seek(Position position)
+    {
+        (Position, Hole, Searched, StuckSince) = (position, null, default, Instant.Never);
+        Ahead.Clear();
+    }
+}

@@ -1,0 +1,50 @@
+using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>Matches answers to the requests of a log, and notices peers that do not answer.</summary>
+internal sealed class LogRequests(LogContext context)
+{
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
+
+    private readonly Dictionary<ulong, (LogPeer Peer, Instant Deadline, Action<LogMessage?> OnAnswer)> _open = [];
+
+    // It begins at the time, so that an answer to an earlier life of this peer matches nothing.
+    private ulong _number = (ulong)context.Now.Micros;
+
+    /// <summary>Sends a request. The callback comes once and later: with the answer, or with null if there is none in time.</summary>
+    public void Ask(LogPeer peer, LogMessage request, Action<LogMessage?> onAnswer)
+    {
+        request.Request = ++_number;
+        _open.Add(_number, (peer, context.Now + Timeout, onAnswer));
+        context.Output.Send(peer.Contact, new LogFrame(request));
+    }
+
+    public void Answer(LogPeer peer, LogMessage request, LogMessage answer)
+    {
+        answer.Request = request.Request;
+        context.Output.Send(peer.Contact, new LogFrame(answer));
+    }
+
+    public void OnAnswer(LogPeer from, LogMessage answer)
+    {
+        if (!_open.TryGetValue(answer.Request, out var request) || request.Peer != from)
+            return;
+
+        _open.Remove(answer.Request);
+        from.SilentSince = Instant.Never;
+        request.OnAnswer(answer);
+    }
+
+    /// <summary>Gives up the requests that are late, or whose link has closed.</summary>
+    public void Expire()
+    {
+        foreach (var (number, request) in _open.Where(each => each.Value.Deadline <= context.Now || !each.Value.Peer.IsLinked).ToArray())
+        {
+            _open.Remove(number);
+            request.Peer.SilentSince = Instant.Min(request.Peer.SilentSince, context.Now);
+            request.OnAnswer(null);
+        }
+    }
+}

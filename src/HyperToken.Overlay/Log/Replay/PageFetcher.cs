@@ -1,0 +1,138 @@
+using System.Buffers;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Signatures;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>
+/// Fills holes in the local log from the logs of other peers. It asks for one page when a reader stands at a hole, so a slow subscriber
+/// slows its replay down.
+/// </summary>
+internal sealed class PageFetcher(LogContext context, LocalLog local, LogPartners partners, LogRequests requests, SignatureChecks? signatures)
+{
+    private const int MaxHalvings = 5;
+
+    private readonly Dictionary<LogPeer, LogStream> _reading = [];
+
+    /// <summary>Asks the next peer that may have the beginning of a hole. Returns false if nobody is left to ask or to wait for.</summary>
+    public bool TryFill(Hole hole)
+    {
+        if (_reading.ContainsValue(hole.Stream))
+            return true;
+
+        var left = SourcesOf(hole.Stream).Except(hole.Lacking).ToArray();
+        if (left.Where(peer => !peer.IsSilent).MinBy(peer => !peer.HasFile) is not { } next)
+            return !partners.IsSurveyed || left.Any(peer => context.Now - peer.SilentSince < context.Settings.GapTimeout);
+
+        if (!_reading.ContainsKey(next))
+            Ask(next, hole, begun: null);
+
+        return true;
+    }
+
+    private IEnumerable<LogPeer> SourcesOf(LogStream stream) =>
+        stream.Publisher is { } id && partners.Find(id) is { IsLinked: true } publisher && partners.Trusts(publisher) ? partners.All.Append(publisher) : partners.All;
+
+    /// <param name="peer">The peer to ask.</param>
+    /// <param name="hole">The hole.</param>
+    /// <param name="begun">The beginning of an entry that is longer than a page, or null.</param>
+    private void Ask(LogPeer peer, Hole hole, ArrayBufferWriter<byte>? begun)
+    {
+        var read = new ReadPage
+        {
+            Stream = hole.Stream.Id.ToBytes(),
+            First = hole.First,
+            Last = hole.Last,
+            MaxBytes = (uint)context.PageBytes >> peer.PageHalvings,
+            Offset = (uint)(begun?.WrittenCount ?? 0),
+        };
+
+        // Ages grow on the way there and back, which must not make a wanted message look too old.
+        if (hole.Since > Instant.Zero && begun is null)
+            read.MaxAge = context.AgeOf(hole.Since + -LogRequests.Timeout);
+
+        var askedAt = context.Now;
+        _reading.Add(peer, hole.Stream);
+        requests.Ask(peer, new LogMessage { Read = read }, answer =>
+        {
+            _reading.Remove(peer);
+            peer.PageHalvings = Math.Clamp(peer.PageHalvings + (context.Now - askedAt > LogRequests.Timeout / 3 ? 1 : -1), 0, MaxHalvings);
+            if (answer is not null)
+                OnPage(peer, hole, answer.Page ?? new Page(), begun);
+            else if (++hole.Timeouts > 2 * MaxHalvings && context.Now - hole.KnownSince > context.Settings.GapTimeout)
+                hole.Lacking.Add(peer);
+        });
+    }
+
+    private void OnPage(LogPeer from, Hole hole, Page page, ArrayBufferWriter<byte>? begun)
+    {
+        if (page.LeftOut >= hole.First && context.TimeOf(page.LeftOutAge) < hole.Since)
+        {
+            hole.TooOld = page.LeftOut;
+            return;
+        }
+
+        if (page.Entries is [var part] && (page.Rest > 0 || begun is not null))
+        {
+            (begun ??= new ArrayBufferWriter<byte>()).Write(part.Content.Span);
+            if (page.Rest > 0 && begun.WrittenCount + page.Rest <= (2L * context.Peer.Broadcast.MaxPayloadBytes) + context.PageBytes)
+            {
+                Ask(from, hole, begun);
+                return;
+            }
+        }
+
+        var isFilled = false;
+        foreach (var received in page.Entries)
+        {
+            if (Check(from, hole.Stream, received, begun?.WrittenSpan.ToArray() ?? received.Content.Memory) is not { } entry)
+            {
+                context.Counters.Refused++;
+                context.Output.Warn(nameof(PageFetcher), $"The log of {from.Contact} has sent a message that is damaged, too long or not signed by its publisher.");
+                break;
+            }
+
+            local.Add(entry, mayStore: true);
+            context.Counters.Replayed += (long)(entry.Last - entry.First + 1);
+            isFilled |= entry.First <= hole.First && entry.Last >= hole.First;
+        }
+
+        if (!isFilled)
+            hole.Lacking.Add(from);
+    }
+
+    /// <summary>Returns an entry with the numbers that its publisher has signed, or null if it cannot be accepted.</summary>
+    private LogEntry? Check(LogPeer from, LogStream stream, PageEntry received, ReadOnlyMemory<byte> bytes)
+    {
+        var entry = new LogEntry(stream.Id, First: 0, Last: 0, context.TimeOf(received.Age), bytes, received.IsChunked);
+        if (entry.Open() is not { } messages || messages.Any(message => message.Payload.Length > context.Peer.Broadcast.MaxPayloadBytes))
+            return null;
+
+        var isGenuine = signatures is null || entry.Envelopes().All(envelope => IsGenuine(envelope, entry.IsChunked ? envelope.OpenAll() : messages));
+        return isGenuine ? entry with { First = messages[0].Sequence, Last = messages[^1].Sequence } : null;
+
+        bool IsGenuine(Broadcast.Envelope envelope, EnvelopeBody[] content) =>
+            (content[0].Proof is not null || stream.IsSigned != true) && signatures.Check(from.Contact, envelope, content) == SignatureVerdict.Accepted;
+    }
+}
+
+/// <summary>Messages that a reader needs next and the local log lacks. A hole becomes a gap when nobody has them.</summary>
+/// <param name="Stream">Their stream.</param>
+/// <param name="First">The first missing number.</param>
+/// <param name="Since">The reader does not want messages from before this time.</param>
+/// <param name="KnownSince">The time since which the reader has known that the first message exists.</param>
+internal sealed record Hole(LogStream Stream, ulong First, Instant Since, Instant KnownSince)
+{
+    public ulong Last { get; set; }
+
+    /// <summary>The last message that another peer knows to be from before <see cref="Since"/>.</summary>
+    public ulong TooOld { get; set; }
+
+    /// <summary>The peers that did not have the first message.</summary>
+    public HashSet<LogPeer> Lacking { get; } = [];
+
+    public int Timeouts { get; set; }
+
+    public Instant AskAt { get; set; }
+}

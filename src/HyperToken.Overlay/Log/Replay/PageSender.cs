@@ -1,0 +1,64 @@
+using Google.Protobuf;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>Answers the reads of other peers in turn, at a rate that leaves room for broadcasts. Each peer has one read open at a time.</summary>
+internal sealed class PageSender(LogContext context, StreamCatalog catalog, LocalLog local, LogRequests requests)
+{
+    /// <summary>An empty answer costs a search, so it counts as this many bytes.</summary>
+    private const int MinCost = 4 << 10;
+
+    /// <summary>More than the bytes that a page needs around an entry.</summary>
+    private const int EntryOverhead = 32;
+
+    /// <summary>Unused time counts up to this, because timers are coarser than pages.</summary>
+    private static readonly TimeSpan Burst = TimeSpan.FromMilliseconds(30);
+
+    private readonly OrderedDictionary<LogPeer, LogMessage> _reads = [];
+    private Instant _freeAt;
+
+    public Instant NextDeadline => _reads.Count == 0 ? Instant.Never : _freeAt;
+
+    public void OnRead(LogPeer from, LogMessage request) => _reads[from] = request;
+
+    public void Advance()
+    {
+        while (NextDeadline <= context.Now)
+        {
+            var (peer, request) = _reads.GetAt(0);
+            _reads.RemoveAt(0);
+            if (!peer.IsLinked)
+                continue;
+
+            var page = catalog.Find(request.Read.Stream.ToStream()) is { } stream ? PageOf(stream, request.Read) : new Page();
+            var bytes = page.CalculateSize();
+            context.Counters.BytesSent += bytes;
+            _freeAt = Instant.Max(_freeAt, context.Now + -Burst) + TimeSpan.FromSeconds((double)Math.Max(bytes, MinCost) / context.Settings.ReplayBytesPerSecond);
+            requests.Answer(peer, request, new LogMessage { Page = page });
+        }
+    }
+
+    private Page PageOf(LogStream stream, ReadPage read)
+    {
+        var old = read.HasMaxAge ? local.LastBefore(stream, context.TimeOf(read.MaxAge)) : default;
+        if (old.Number >= read.First)
+            return new Page { LeftOut = old.Number, LeftOutAge = context.AgeOf(old.At) };
+
+        var page = new Page();
+        var room = (int)Math.Clamp(read.MaxBytes, MinCost, context.PageBytes);
+        foreach (var entry in local.Read(stream, read.First, room).TakeWhile(each => each.First <= read.Last))
+        {
+            if (page.Entries.Count > 0 && (read.Offset > 0 || entry.Bytes.Length > room))
+                break;
+
+            var rest = entry.Bytes[(int)Math.Min(read.Offset, entry.Bytes.Length)..];
+            var part = rest[..Math.Min(rest.Length, room)];
+            page.Entries.Add(new PageEntry { Content = UnsafeByteOperations.UnsafeWrap(part), IsChunked = entry.IsChunked, Age = context.AgeOf(entry.At) });
+            page.Rest = (uint)(rest.Length - part.Length);
+            room -= part.Length + EntryOverhead;
+        }
+
+        return page;
+    }
+}

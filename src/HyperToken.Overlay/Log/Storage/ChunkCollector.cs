@@ -1,0 +1,62 @@
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Chunks;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>Collects the chunks of large messages until each can become one entry. The whole message has no signature of its own.</summary>
+internal sealed class ChunkCollector(LogContext context)
+{
+    private const int MaxMessages = 256;
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(5);
+
+    private readonly Dictionary<(StreamId Stream, ulong Number), Chunks> _messages = [];
+
+    /// <summary>Whether a message is on its way, so that nobody needs to ask for it.</summary>
+    public bool IsArriving(StreamId stream, ulong number) =>
+        _messages.TryGetValue((stream, number), out var chunks) && (chunks.IsOwn || context.Now - chunks.LatestAt < MaxPause);
+
+    /// <summary>Adds a chunk. Returns the entry of its message if that is complete now.</summary>
+    public LogEntry? Add(LogEntry part)
+    {
+        var body = Envelope.FromWire(part.Bytes).OpenAll()[0];
+        var (place, stream) = (body.Chunk!, StreamId.Of(body.Origin, Chunk.OtherStream(body.Incarnation)));
+        if (place.Message is 0 or >= EnvelopeBody.FirstDirectSequence)
+            return null;
+
+        if (!_messages.TryGetValue((stream, place.Message), out var chunks))
+        {
+            Expire();
+            _messages.Add((stream, place.Message), chunks = new Chunks(place, IsOwn: body.Origin == context.Self.Id));
+        }
+
+        if (place.IsBeside(chunks.Place))
+            (chunks.Envelopes[place.Index], chunks.LatestAt) = (part.Bytes, context.Now);
+
+        return chunks.Envelopes.Count == chunks.Place.Count && _messages.Remove((stream, place.Message))
+            ? LogEntry.OfChunks(stream, place.Message, part.At, chunks.Envelopes.Values)
+            : null;
+    }
+
+    /// <summary>Gives up the oldest messages beyond the limits of repair. Replay fetches them if somebody needs them.</summary>
+    public void Expire()
+    {
+        var limits = context.Peer.Broadcast.Repair;
+        var bytes = _messages.Values.Sum(chunks => (long)chunks.Place.Length);
+        foreach (var (key, chunks) in _messages.OrderBy(each => each.Value.LatestAt).ToArray())
+        {
+            if (context.Now - chunks.LatestAt < limits.Window && (chunks.IsOwn || (bytes <= limits.MaxBytes && _messages.Count < MaxMessages)))
+                continue;
+
+            _messages.Remove(key);
+            bytes -= chunks.Place.Length;
+            context.Counters.Dropped++;
+        }
+    }
+
+    private sealed record Chunks(Chunk Place, bool IsOwn)
+    {
+        public SortedDictionary<int, ReadOnlyMemory<byte>> Envelopes { get; } = [];
+
+        public Instant LatestAt { get; set; }
+    }
+}

@@ -1,0 +1,140 @@
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>Lets publishers wait until their messages are on disk, in this peer's file and in those of others.</summary>
+internal sealed class DiskCopies(LogContext context, StreamCatalog catalog, LogFile? file, LogPartners partners, LogRequests requests)
+{
+    private static readonly TimeSpan AskInterval = TimeSpan.FromMilliseconds(10);
+
+    private readonly Dictionary<(StreamId, ulong), DiskWait> _unsealed = [];
+    private readonly List<(DiskWait Wait, HashSet<LogPeer> Holders)> _spreading = [];
+    private readonly HashSet<LogPeer> _asked = [];
+
+    public Instant NextDeadline { get; private set; } = Instant.Never;
+
+    private int OwnCopies => file is null ? 0 : 1;
+
+    /// <summary>Begins a wait. Call it before the message's entry arrives.</summary>
+    public void Add(DiskWait wait) => _unsealed.Add((wait.Stream, wait.Number), wait);
+
+    public void OnOwnEntry(LogEntry entry)
+    {
+        var waits = new List<DiskWait>();
+        for (var number = entry.First; number <= entry.Last && _unsealed.Count > 0; number++)
+        {
+            if (_unsealed.Remove((entry.Stream, number), out var wait))
+                waits.Add(wait);
+        }
+
+        if (file is null)
+            OnCommitted(waits, failure: null);
+        else if (waits.Count > 0)
+            file.AfterCommit(failure => OnCommitted(waits, failure));
+    }
+
+    /// <summary>Ends the waits for messages that may never leave, because the peer has crashed or stopped.</summary>
+    public void FailAll(Exception cause) => Fail(_ => true, (_, _) => cause);
+
+    public void Expire() => Fail(
+        wait => wait.Deadline <= context.Now,
+        (wait, copies) => new TimeoutException($"The message was published, but only {copies} of {wait.Copies} nodes have it on disk. Do enough run with hypertoken.log.path?"));
+
+    public void Advance()
+    {
+        if (context.Now < NextDeadline)
+            return;
+
+        Expire();
+        NextDeadline = _spreading.Count == 0 ? Instant.Never : context.Now + AskInterval;
+        foreach (var peer in partners.All.Where(each => each is { HasFile: true, IsLinked: true } && !_asked.Contains(each)))
+            Ask(peer);
+    }
+
+    /// <summary>Answers which of some messages are in the file.</summary>
+    public void OnCheck(LogPeer from, LogMessage request) => file?.AfterCommit(_ =>
+    {
+        var found = new NumberList();
+        if (catalog.Find(request.CheckDisk.Stream.ToStream()) is { } stream)
+            found.Numbers.Add(OnDisk(stream, request.CheckDisk.Numbers));
+
+        requests.Answer(from, request, new LogMessage { OnDisk = found });
+    });
+
+    private IEnumerable<ulong> OnDisk(LogStream stream, IEnumerable<ulong> numbers)
+    {
+        LogEntry? entry = null;
+        foreach (var number in numbers.Order())
+        {
+            if (entry is null || entry.Last < number)
+                entry = file!.Read(stream, number, bytes: 1) is [var next, ..] ? next : null;
+            if (entry is null)
+                yield break;
+            if (entry.First <= number)
+                yield return number;
+        }
+    }
+
+    private void OnCommitted(List<DiskWait> waits, IOException? failure)
+    {
+        foreach (var wait in waits)
+        {
+            if (failure is not null || wait.Copies <= OwnCopies)
+            {
+                wait.End(failure);
+                continue;
+            }
+
+            _spreading.Add((wait, []));
+            NextDeadline = context.Now;
+        }
+    }
+
+    private void Ask(LogPeer peer)
+    {
+        var open = _spreading.Where(each => !each.Holders.Contains(peer)).Take(LogFrame.MaxItems).GroupBy(each => each.Wait.Stream).FirstOrDefault();
+        if (open is null)
+            return;
+
+        _asked.Add(peer);
+        var check = new NumberList { Stream = open.Key.ToBytes(), Numbers = { open.Select(each => each.Wait.Number) } };
+        requests.Ask(peer, new LogMessage { CheckDisk = check }, answer =>
+        {
+            _asked.Remove(peer);
+            foreach (var (_, holders) in open.IntersectBy(answer?.OnDisk?.Numbers ?? [], each => each.Wait.Number))
+                holders.Add(peer);
+
+            _spreading.FindAll(HasEnough).ForEach(each => each.Wait.End(failure: null));
+            _spreading.RemoveAll(HasEnough);
+        });
+    }
+
+    private bool HasEnough((DiskWait Wait, HashSet<LogPeer> Holders) message) => OwnCopies + message.Holders.Count >= message.Wait.Copies;
+
+    private void Fail(Func<DiskWait, bool> fails, Func<DiskWait, int, Exception> cause)
+    {
+        foreach (var (key, wait) in _unsealed.Where(each => fails(each.Value)))
+        {
+            _unsealed.Remove(key);
+            wait.End(cause(wait, 0));
+        }
+
+        foreach (var (wait, holders) in _spreading.Where(each => fails(each.Wait)))
+            wait.End(cause(wait, OwnCopies + holders.Count));
+
+        _spreading.RemoveAll(each => fails(each.Wait));
+    }
+}
+
+/// <summary>A publisher's wait for one message.</summary>
+/// <param name="Stream">The message's stream.</param>
+/// <param name="Number">Its number.</param>
+/// <param name="Copies">How many files must have it, the publisher's own included.</param>
+/// <param name="Deadline">The time at which the wait fails.</param>
+internal abstract record DiskWait(StreamId Stream, ulong Number, int Copies, Instant Deadline)
+{
+    /// <summary>Is called once, with null on success.</summary>
+    public abstract void End(Exception? failure);
+}

@@ -1,0 +1,54 @@
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Identity;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>Keeps one peer's log over restarts. One thread calls it at a time. A call that fails throws an <see cref="IOException"/>.</summary>
+internal interface ILogStore : IDisposable
+{
+    /// <summary>The size of the content. It is known without a read.</summary>
+    long Bytes { get; }
+
+    IReadOnlyList<StreamHead> ReadHeads();
+
+    byte[]? ReadCursor(CursorKey key);
+
+    /// <summary>
+    /// Returns the entries of a stream that end at or after a number, in order, with or without holes between them. It stops after the
+    /// entry with which they reach <paramref name="bytes"/>.
+    /// </summary>
+    IReadOnlyList<LogEntry> Read(StreamId stream, ulong from, int bytes);
+
+    /// <summary>Returns the last message of a stream that arrived before a time, or the default.</summary>
+    DatedNumber LastBefore(StreamId stream, Instant time);
+
+    /// <summary>
+    /// Writes all of a batch or nothing, and removes the oldest entries beyond the limits. An entry replaces those that end within it,
+    /// and is left out if another one contains it. A batch may be empty.
+    /// </summary>
+    void Write(LogBatch batch, Instant now);
+}
+
+/// <summary>The changes of one transaction.</summary>
+/// <param name="Entries">New entries. The head of each one's stream is in this batch or in an earlier one.</param>
+/// <param name="Heads">Heads that are new or have changed.</param>
+/// <param name="Forgotten">Streams to remove with their entries, before anything is added.</param>
+/// <param name="Cursors">Cursors that are new or have changed.</param>
+internal sealed record LogBatch(
+    IReadOnlyList<LogEntry> Entries, IReadOnlyList<StreamHead> Heads, IReadOnlyList<StreamId> Forgotten, IReadOnlyDictionary<CursorKey, byte[]> Cursors);
+
+/// <summary>The stored part of a <see cref="LogStream"/>, which explains the fields.</summary>
+internal sealed record StreamHead(
+    StreamId Stream, PeerId? Publisher, ulong Last, Instant FirstAt, Instant LastAt, Instant ForgetAt, ulong Filled, bool IsOwn);
+
+/// <summary>The owner of a cursor. The topic of a peer's handler is empty.</summary>
+internal readonly record struct CursorKey(string Node, string Topic, string Name)
+{
+    public override string ToString() => Topic.Length == 0 ? $"'{Name}'" : $"'{Name}' of topic '{Topic}'";
+}
+
+/// <summary>The number of a message in its stream, and a time at which it had been published.</summary>
+internal readonly record struct DatedNumber(ulong Number, Instant At)
+{
+    public static DatedNumber Max(DatedNumber one, DatedNumber other) => one.Number >= other.Number ? one : other;
+}

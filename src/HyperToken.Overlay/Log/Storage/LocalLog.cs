@@ -1,0 +1,104 @@
+using HyperToken.Overlay.Broadcast;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>
+/// The entries that this peer has: the latest in memory, and all in the file if there is one. The memory has the limits of repair, with
+/// which it shares the bytes of broadcasts.
+/// </summary>
+internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogFile? file)
+{
+    private readonly Queue<(LogStream Stream, LogEntry Entry, Instant AddedAt)> _memory = [];
+    private long _bytes;
+
+    /// <summary>Adds an entry, and returns its stream.</summary>
+    /// <param name="entry">The entry.</param>
+    /// <param name="mayStore">False for one whose signature is wrong or unchecked.</param>
+    public LogStream Add(LogEntry entry, bool mayStore)
+    {
+        var stream = catalog.Get(entry.Stream);
+        if (stream.IsSigned is null && entry.Envelopes().First().TryOpenAll(out var messages))
+            Describe(stream, messages[0]);
+        if (!stream.InMemory.TryAdd(entry))
+            return stream;
+
+        stream.Additions++;
+        _memory.Enqueue((stream, entry, context.Now));
+        _bytes += entry.Bytes.Length;
+        catalog.Extend(stream, new DatedNumber(entry.Last, entry.At), entry.At + context.Settings.RememberFor);
+        if (mayStore)
+            file?.Append(entry);
+
+        return stream;
+    }
+
+    /// <summary>Returns the first entry that ends at or after a number, and those that follow it without a hole, about so many bytes.</summary>
+    public List<LogEntry> Read(LogStream stream, ulong from, int bytes)
+    {
+        var inMemory = stream.InMemory.Find(from)?.First ?? ulong.MaxValue;
+        var entries = inMemory > from && file?.Read(stream, from, bytes) is [var first, ..] stored && first.First < inMemory ? stored : stream.InMemory.From(from);
+        var run = new List<LogEntry>();
+        foreach (var entry in entries)
+        {
+            if (run.Count > 0 && (bytes <= 0 || entry.First > run[^1].Last + 1))
+                break;
+
+            run.Add(entry);
+            bytes -= entry.Bytes.Length;
+        }
+
+        return run;
+    }
+
+    /// <summary>Returns the last message that is known to be from before a time, kept or not; the default if there is none.</summary>
+    public DatedNumber LastBefore(LogStream stream, Instant time)
+    {
+        if (stream.FirstAt >= time)
+            return default;
+        if (stream.LastAt < time)
+            return new DatedNumber(stream.Last, stream.LastAt);
+
+        var known = DatedNumber.Max(stream.InMemory.LastBefore(time), stream.Evicted.At < time ? stream.Evicted : default);
+        return DatedNumber.Max(known, file?.LastBefore(stream, time) ?? default);
+    }
+
+    /// <summary>Brings the memory within its limits. Call it after the readers have had their turn.</summary>
+    public void Evict()
+    {
+        var limits = context.Peer.Broadcast.Repair;
+        while (_memory.TryPeek(out var oldest)
+            && (context.Now - oldest.AddedAt >= limits.Window || _memory.Count > limits.MaxMessages || (_bytes > limits.MaxBytes && _memory.Count > 1)))
+        {
+            var (stream, entry, _) = _memory.Dequeue();
+            _bytes -= entry.Bytes.Length;
+            stream.InMemory.Remove(entry);
+            stream.Evicted = DatedNumber.Max(stream.Evicted, new DatedNumber(entry.Last, entry.At));
+        }
+    }
+
+    /// <summary>Returns this node's entries that repair would still offer if the process had not ended, as many as it keeps.</summary>
+    public IReadOnlyCollection<LogEntry> ReadOwnRecent()
+    {
+        var limits = context.Peer.Broadcast.Repair;
+        var (recent, bytes) = (new Queue<LogEntry>(), 0L);
+        foreach (var stream in catalog.All.Where(each => each.IsOwn).OrderBy(each => each.LastAt))
+        {
+            var last = Math.Max(LastBefore(stream, context.Now + -limits.Window).Number, stream.Last - Math.Min(stream.Last, (ulong)limits.MaxMessages));
+            for (; last < stream.Last && Read(stream, last + 1, context.PageBytes) is [.., var end] page; last = end.Last)
+            {
+                page.ForEach(recent.Enqueue);
+                bytes += page.Sum(entry => entry.Bytes.Length);
+                while (bytes > limits.MaxBytes)
+                    bytes -= recent.Dequeue().Bytes.Length;
+            }
+        }
+
+        return recent;
+    }
+
+    private void Describe(LogStream stream, EnvelopeBody message)
+    {
+        (stream.Publisher, stream.IsSigned) = (message.Origin, message.Proof is not null);
+        stream.IsOwn |= message.Origin == context.Self.Id;
+    }
+}

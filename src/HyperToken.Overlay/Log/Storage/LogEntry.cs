@@ -1,0 +1,88 @@
+using Google.Protobuf;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Chunks;
+using HyperToken.Overlay.Wire;
+using ChunkList = HyperToken.Overlay.Wire.Messages.ChunkList;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>A pack, a single message or a large one, in the bytes that its publisher has signed.</summary>
+/// <param name="Stream">The life of the publisher.</param>
+/// <param name="First">The number of the first message.</param>
+/// <param name="Last">The number of the last message.</param>
+/// <param name="At">The time at which it arrived here, or at the peer from whose log it was read.</param>
+/// <param name="Bytes">An envelope, or a <see cref="ChunkList"/>.</param>
+/// <param name="IsChunked">Whether it is the latter.</param>
+internal sealed record LogEntry(StreamId Stream, ulong First, ulong Last, Instant At, ReadOnlyMemory<byte> Bytes, bool IsChunked)
+{
+    public static LogEntry OfChunks(StreamId stream, ulong number, Instant at, IEnumerable<ReadOnlyMemory<byte>> envelopes) =>
+        new(stream, number, number, at, new ChunkList { Envelopes = { envelopes.Select(UnsafeByteOperations.UnsafeWrap) } }.ToByteArray(), IsChunked: true);
+
+    /// <summary>Returns the envelopes in which the messages travelled.</summary>
+    public IEnumerable<Envelope> Envelopes()
+    {
+        if (!IsChunked)
+            yield return Envelope.FromWire(Bytes);
+
+        for (var rest = Bytes; IsChunked && ProtobufReader.TryReadField(ref rest, out _, out _, out var envelope);)
+            yield return Envelope.FromWire(envelope);
+    }
+
+    /// <summary>Decodes the messages. Returns null if the bytes are damaged.</summary>
+    public EnvelopeBody[]? Open()
+    {
+        var messages = IsChunked ? JoinChunks() : Envelope.FromWire(Bytes).TryOpenAll(out var all) ? all : null;
+        return messages is [{ Target: null, Chunk: null, Sequence: > 0 and < EnvelopeBody.FirstDirectSequence } first, ..]
+            && StreamId.Of(first.Origin, first.Incarnation) == Stream ? messages : null;
+    }
+
+    private EnvelopeBody[]? JoinChunks()
+    {
+        PartialMessage? message = null;
+        foreach (var envelope in Envelopes())
+        {
+            if (!envelope.TryOpen(out var chunk) || chunk.Chunk is null || chunk.Chunk.Length > Bytes.Length || message?.Includes(chunk) == false)
+                return null;
+
+            (message ??= new PartialMessage(chunk, At)).Add(chunk, At);
+        }
+
+        return message is { Missing: 0 } ? [message.ToWhole()] : null;
+    }
+}
+
+/// <summary>The entries of one stream in memory, by the rules of <see cref="ILogStore"/>.</summary>
+internal sealed class EntryIndex
+{
+    private readonly SortedSet<ulong> _ends = [];
+    private readonly Dictionary<ulong, LogEntry> _entries = [];
+
+    /// <summary>Returns the entries that end at or after a number, in order.</summary>
+    public IEnumerable<LogEntry> From(ulong number) => _ends.GetViewBetween(number, ulong.MaxValue).Select(end => _entries[end]);
+
+    /// <summary>Returns the first of them, or null.</summary>
+    public LogEntry? Find(ulong number) => _ends.Count == 0 || number > _ends.Max ? null : _entries[_ends.GetViewBetween(number, ulong.MaxValue).Min];
+
+    public DatedNumber LastBefore(Instant time) =>
+        _ends.Reverse().Where(end => _entries[end].At < time).Select(end => new DatedNumber(end, _entries[end].At)).FirstOrDefault();
+
+    /// <summary>Adds an entry, unless another one contains it. Entries overlap when a pack also arrives as single messages.</summary>
+    public bool TryAdd(LogEntry entry)
+    {
+        if (Find(entry.Last)?.First <= entry.First)
+            return false;
+
+        while (Find(entry.First) is { } part && part.Last <= entry.Last)
+            Remove(part);
+
+        _entries.Add(entry.Last, entry);
+        return _ends.Add(entry.Last);
+    }
+
+    /// <summary>Removes an entry, unless another one has replaced it.</summary>
+    public void Remove(LogEntry entry)
+    {
+        if (ReferenceEquals(_entries.GetValueOrDefault(entry.Last), entry) && _entries.Remove(entry.Last))
+            _ends.Remove(entry.Last);
+    }
+}

@@ -1,0 +1,154 @@
+using HyperToken.Overlay.Broadcast;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>Gathers changes for the store, and commits them together. The store's failures end here: the peer goes on from memory.</summary>
+internal sealed class LogFile
+{
+    /// <summary>Changes that nobody waits for gather this long.</summary>
+    private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
+
+    /// <summary>The store removes old entries as it writes, so it also writes when nothing happens.</summary>
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(1);
+
+    private readonly LogContext _context;
+    private readonly ILogStore _store;
+    private readonly List<LogEntry> _entries = [];
+    private readonly HashSet<LogStream> _heads = [];
+    private readonly HashSet<StreamId> _stored = [];
+    private readonly List<StreamId> _forgotten = [];
+    private readonly Dictionary<CursorKey, byte[]> _cursors = [];
+    private List<Action<IOException?>> _waiting = [];
+    private long _bytes;
+    private Instant _writeAt;
+
+    /// <exception cref="IOException">The store cannot be read.</exception>
+    public LogFile(LogContext context, ILogStore store, StreamCatalog catalog)
+    {
+        (_context, _store) = (context, store);
+        foreach (var head in store.ReadHeads())
+        {
+            _stored.Add(head.Stream);
+            catalog.Restore(head);
+        }
+
+        catalog.Changed += Save;
+        catalog.Forgotten += Forget;
+    }
+
+    public long Bytes => _store.Bytes;
+
+    /// <summary>Why the last write failed, or null if it did not.</summary>
+    public IOException? Failure { get; private set; }
+
+    public Instant NextDeadline => _waiting.Count > 0 ? Instant.Zero : _writeAt;
+
+    public IReadOnlyList<LogEntry> Read(LogStream stream, ulong from, int bytes) => Try(() => _store.Read(stream.Id, from, bytes)) ?? [];
+
+    public DatedNumber LastBefore(LogStream stream, Instant time) => Try(() => _store.LastBefore(stream.Id, time));
+
+    /// <summary>Returns false if the store cannot say whether it has the cursor.</summary>
+    public bool TryReadCursor(CursorKey key, out byte[]? cursor)
+    {
+        (var isRead, cursor) = Try(() => (true, _store.ReadCursor(key)));
+        return isRead;
+    }
+
+    public void Append(LogEntry entry)
+    {
+        if (Failure is not null && _bytes > _context.Peer.Broadcast.Repair.MaxBytes)
+        {
+            _context.Counters.Dropped++;
+            return;
+        }
+
+        _entries.Add(entry);
+        _bytes += entry.Bytes.Length;
+        WriteSoon();
+    }
+
+    public void Save(LogStream stream)
+    {
+        _heads.Add(stream);
+        WriteSoon();
+    }
+
+    public void Save(CursorKey key, byte[] cursor) => _cursors[key] = cursor;
+
+    /// <summary>Reports when all changes so far are on disk, or why they are not.</summary>
+    public void AfterCommit(Action<IOException?> report)
+    {
+        // The changes of a failing file may have been dropped, so a later success says nothing about them.
+        var earlier = Failure;
+        _waiting.Add(failure => report(earlier ?? failure));
+    }
+
+    public void Advance()
+    {
+        if (_context.Now >= _writeAt || (_waiting.Count > 0 && Failure is null))
+            Commit();
+        if (_waiting.Count == 0)
+            return;
+
+        (var waiting, _waiting) = (_waiting, []);
+        waiting.ForEach(report => report(Failure));
+    }
+
+    public void Commit()
+    {
+        try
+        {
+            _store.Write(new LogBatch(_entries, [.. _heads.Select(stream => stream.ToHead())], _forgotten, _cursors), _context.Now);
+        }
+        catch (IOException failure)
+        {
+            (Failure, _writeAt) = (failure, _context.Now + RetryAfter);
+            Report(failure);
+            return;
+        }
+
+        (Failure, _writeAt, _bytes) = (null, _context.Now + MaxPause, 0);
+        _stored.UnionWith(_heads.Select(stream => stream.Id));
+        _entries.Clear();
+        _heads.Clear();
+        _forgotten.Clear();
+        _cursors.Clear();
+    }
+
+    private void Forget(LogStream stream)
+    {
+        _heads.Remove(stream);
+        _entries.RemoveAll(entry => entry.Stream == stream.Id);
+        if (_stored.Remove(stream.Id))
+            _forgotten.Add(stream.Id);
+    }
+
+    private void WriteSoon()
+    {
+        // No entry may leave the memory before it is in the file.
+        var limits = _context.Peer.Broadcast.Repair;
+        var isLarge = _bytes > limits.MaxBytes / 16 || _entries.Count > limits.MaxMessages / 16;
+        if (Failure is null)
+            _writeAt = Instant.Min(_writeAt, isLarge ? _context.Now : _context.Now + Linger);
+    }
+
+    private T? Try<T>(Func<T> read)
+    {
+        try
+        {
+            return read();
+        }
+        catch (IOException failure)
+        {
+            Report(failure);
+            return default;
+        }
+    }
+
+    private void Report(IOException failure)
+    {
+        _context.Counters.FileFailures++;
+        _context.Output.Warn(nameof(LogFile), failure.Message);
+    }
+}

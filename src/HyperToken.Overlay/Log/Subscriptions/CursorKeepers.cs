@@ -1,0 +1,174 @@
+using Google.Protobuf;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>Saves and finds this node's cursors, in its file and with other members of its cluster, and keeps theirs in return.</summary>
+internal sealed class CursorKeepers(LogContext context, LogFile? file, LogPartners partners, LogRequests requests)
+{
+    private const int Copies = 3;
+    private const int MaxCursors = 10_000;
+    private const long MaxBytes = 16 << 20;
+
+    /// <summary>The most cursors to hand over in one round. More could overflow a link.</summary>
+    private const int MaxHandOvers = 8;
+
+    private readonly Dictionary<CursorKey, Kept> _kept = [];
+    private long _bytes;
+
+    public bool KeepsAny => _kept.Count > 0;
+
+    /// <summary>The members that get the next save.</summary>
+    public IEnumerable<LogPeer> Current => Members.Where(peer => !peer.IsSilent).Take(Copies);
+
+    private IEnumerable<LogPeer> Members => partners.All.Where(peer => peer is { Node: not null, IsLinked: true });
+
+    /// <summary>Goes on with the search for a cursor. Returns true when it has ended, with or without one.</summary>
+    public bool Search(CursorSearch search)
+    {
+        foreach (var peer in Members.Where(search.Asked.Add))
+        {
+            requests.Ask(peer, new LogMessage { FindCursor = search.Name }, answer =>
+            {
+                search.Offer(answer?.Kept?.Cursor);
+                _ = answer is null ? search.Asked.Remove(peer) : search.Answered.Add(peer);
+            });
+        }
+
+        if (!partners.IsSurveyed || !TryOfferLocal(search))
+            return false;
+
+        // A new cursor would skip what the old one had not reached, so it takes more patience to conclude that there is none.
+        search.Since = Instant.Min(search.Since, context.Now);
+        return (!partners.LacksMembers && Members.All(search.Answered.Contains))
+            || (search.Best is not null && context.Now - search.Since >= LogRequests.Timeout)
+            || (search.Answered.Count > 0 && context.Now - search.Since >= context.Settings.GapTimeout);
+    }
+
+    /// <summary>Saves a cursor, and reports whether a restart would find no older one instead.</summary>
+    public void Save(Cursor cursor, Action<bool> report)
+    {
+        Keep(cursor, context.Self.Id);
+        var keepers = Current.ToArray();
+        var (open, isSaved) = (keepers.Length + 1, false);
+        foreach (var keeper in keepers)
+            requests.Ask(keeper, new LogMessage { KeepCursor = cursor }, answer => Count(answer?.Kept is not null));
+
+        if (file is null)
+        {
+            Count(!partners.LacksMembers && !Members.Any());
+            return;
+        }
+
+        file.Save(KeyOf(cursor.Name), cursor.ToByteArray());
+        file.AfterCommit(failure => Count(failure is null));
+
+        void Count(bool hasIt)
+        {
+            isSaved |= hasIt;
+            if (--open == 0)
+                report(isSaved);
+        }
+    }
+
+    /// <summary>Answers a member that saves or seeks a cursor.</summary>
+    public void OnRequest(LogPeer from, LogMessage request)
+    {
+        if (from.Node is null)
+        {
+            context.Counters.Refused++;
+            return;
+        }
+
+        if (request.KeepCursor is { } cursor)
+            Keep(cursor, from.Contact.Id);
+
+        var found = request.FindCursor is { } name ? _kept.GetValueOrDefault(KeyOf(name))?.Cursor : null;
+        requests.Answer(from, request, new LogMessage { Kept = new KeptCursor { Cursor = found } });
+    }
+
+    /// <summary>Passes on the cursors of nodes that are away, so that they outlast the restarts of their keepers.</summary>
+    public void HandOver()
+    {
+        var orphans = _kept.Values.Where(kept => kept.From != context.Self.Id && partners.Find(kept.From) is not { IsSilent: false }).ToArray();
+        foreach (var peer in Current)
+        {
+            foreach (var kept in orphans.Where(each => each.HandedTo.Add(peer)).Take(MaxHandOvers))
+                requests.Ask(peer, new LogMessage { KeepCursor = kept.Cursor }, answer => kept.HandedTo.RemoveWhere(each => !each.IsLinked || (answer is null && each == peer)));
+        }
+    }
+
+    private static CursorKey KeyOf(CursorName name) => new(name.Node, name.Topic, name.Name);
+
+    private bool TryOfferLocal(CursorSearch search)
+    {
+        var key = KeyOf(search.Name);
+        search.Offer(_kept.GetValueOrDefault(key)?.Cursor);
+        if (file is null || search.Since != Instant.Never)
+            return true;
+        if (!file.TryReadCursor(key, out var bytes))
+            return false;
+
+        try
+        {
+            var cursor = bytes is null ? null : Cursor.Parser.ParseFrom(bytes);
+            search.IsDamaged = cursor is not null && !LogFrame.IsValid(cursor);
+            search.Offer(search.IsDamaged ? null : cursor);
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            search.IsDamaged = true;
+        }
+
+        return true;
+    }
+
+    private void Keep(Cursor cursor, PeerId from)
+    {
+        var key = KeyOf(cursor.Name);
+        if (_kept.TryGetValue(key, out var old) && old.Cursor.Version >= cursor.Version)
+            return;
+
+        _kept[key] = new Kept(cursor, cursor.CalculateSize(), from, context.Now);
+        _bytes += _kept[key].Bytes - (old?.Bytes ?? 0);
+        while (_kept.Count > MaxCursors || _bytes > MaxBytes)
+        {
+            var (oldest, dropped) = _kept.MinBy(each => each.Value.At);
+            _kept.Remove(oldest);
+            _bytes -= dropped.Bytes;
+            context.Counters.Dropped++;
+            context.Output.Warn(nameof(MaxCursors), $"This node keeps too many cursors, and drops that of subscription {oldest} on {oldest.Node}.");
+        }
+    }
+
+    private sealed record Kept(Cursor Cursor, int Bytes, PeerId From, Instant At)
+    {
+        public HashSet<LogPeer> HandedTo { get; } = [];
+    }
+}
+
+/// <summary>The search for the newest copy of a cursor.</summary>
+internal sealed class CursorSearch(CursorKey key)
+{
+    public CursorName Name { get; } = new() { Node = key.Node, Topic = key.Topic, Name = key.Name };
+
+    public Cursor? Best { get; private set; }
+
+    /// <summary>Whether the file has a copy that cannot be read.</summary>
+    public bool IsDamaged { get; set; }
+
+    public HashSet<LogPeer> Asked { get; } = [];
+
+    public HashSet<LogPeer> Answered { get; } = [];
+
+    /// <summary>The time since which the members to ask are known.</summary>
+    public Instant Since { get; set; } = Instant.Never;
+
+    public void Offer(Cursor? cursor)
+    {
+        if (cursor is not null && !(Best?.Version >= cursor.Version))
+            Best = cursor;
+    }
+}

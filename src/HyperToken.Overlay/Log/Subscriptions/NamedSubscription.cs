@@ -1,0 +1,231 @@
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>Finds its cursor, and from there hands a subscriber the messages that it wants, a bounded number at a time.</summary>
+internal sealed class NamedSubscription(
+    LogContext context, CursorKey key, ReaderStart start, StreamCatalog catalog, CursorKeepers keepers, Func<ReaderStart, Action<LogGap>, LogReader> newReader)
+{
+    /// <summary>The longest time that an orderly stop takes. It fits into a phase of Akka.NET's shutdown.</summary>
+    public static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(4.5);
+
+    /// <summary>The part of it in which the subscriber may still confirm.</summary>
+    private static readonly TimeSpan DrainLimit = TimeSpan.FromSeconds(3);
+
+    private readonly CursorSearch _search = new(key);
+    private readonly DeliveryWindow _window = new(context);
+    private readonly Queue<LogGap> _unreported = [];
+    private CursorWriter? _cursor;
+    private (LogEntry Entry, EnvelopeBody[]? Messages)? _opened;
+    private Instant _stoppedAt = Instant.Never;
+    private bool _isAnnounced;
+    private bool _hasMore;
+    private long _gaps;
+
+    public CursorKey Key => key;
+
+    /// <summary>Null until the search for the cursor has ended.</summary>
+    public LogReader? Reader { get; private set; }
+
+    public ILogSubscriber? Subscriber { get; private set; }
+
+    public bool IsStopping => _stoppedAt != Instant.Never;
+
+    /// <summary>Whether it has stopped, and has saved its cursor or given up.</summary>
+    public bool HasEnded { get; private set; }
+
+    /// <summary>Whether it waits for something that only time may bring.</summary>
+    public bool IsWaiting => IsStopping || Reader is null || (Reader.IsBehind && IsDelivering);
+
+    public Instant NextDeadline => _hasMore ? Instant.Zero : _cursor?.NextDeadline ?? Instant.Never;
+
+    private bool IsDelivering => Subscriber is not null && !IsStopping;
+
+    /// <summary>Sets the subscriber. It gets the unconfirmed messages of the one before, which it replaces.</summary>
+    public void Attach(ILogSubscriber subscriber)
+    {
+        Detach();
+        (Subscriber, _stoppedAt, _isAnnounced) = (subscriber, Instant.Never, false);
+        _window.RestartTimeout();
+        Repeat(subscriber);
+    }
+
+    public void Detach()
+    {
+        Subscriber?.OnEnded();
+        Subscriber = null;
+    }
+
+    /// <summary>Delivers no more, waits for the open confirmations, and saves the cursor.</summary>
+    public void Stop() => _stoppedAt = Instant.Min(_stoppedAt, context.Now);
+
+    public void Advance()
+    {
+        if (_cursor is null && keepers.Search(_search))
+            Begin();
+
+        _window.RemoveConfirmed();
+        _hasMore = false;
+        if (IsStopping)
+        {
+            HasEnded = TryEnd();
+            return;
+        }
+
+        if (_cursor is { HasBegun: true } && Subscriber is { } subscriber)
+            Deliver(subscriber, _cursor, Reader!);
+
+        var isDue = _cursor?.NextDeadline <= context.Now;
+        _cursor?.Advance(wantsMore: IsDelivering);
+
+        // A node without file and members has saved its cursor already, and may have a longer lease now.
+        _hasMore |= isDue && _cursor!.IsSaved && IsDelivering && (Reader!.IsBehind || !_isAnnounced);
+    }
+
+    public SubscriptionReport Report()
+    {
+        var confirmed = _window.ConfirmedPositions();
+        var tracks = Reader?.Tracks ?? [];
+        var behind = tracks.Sum(track => Math.Max(0, (double)track.Stream.Last + 1 - confirmed.GetValueOrDefault(track, track.Position).Next));
+        var oldest = tracks.Where(track => track.IsBehind).Select(track => Instant.Max(track.NextAt, Instant.Max(track.Stream.FirstAt, start.Since)))
+            .Concat(_window.Unconfirmed.Select(delivery => delivery.At))
+            .Append(Reader is null ? start.CreatedAt : context.Now)
+            .Min();
+        var state = Subscriber is null ? SubscriptionState.NoSubscriber
+            : _cursor is null ? SubscriptionState.Starting
+            : _cursor.HasFailed ? SubscriptionState.CursorNotSaved
+            : SubscriptionState.Running;
+        return new SubscriptionReport(key.Topic, key.Name, state, (long)behind, context.Now - oldest, _window.Unconfirmed.Count(), _gaps);
+    }
+
+    private void Begin()
+    {
+        var cursor = _search.Best ?? new Cursor { Name = _search.Name, Version = (ulong)context.Now.Micros, Since = start.Since.Micros, Created = start.CreatedAt.Micros };
+
+        // After the clock was set back, new messages would look older than the subscription.
+        start = cursor.Saved > context.Now.Micros ? default : new ReaderStart(new Instant(cursor.Since), new Instant(cursor.Created));
+        Reader = newReader(start, OnGap);
+        _cursor = new CursorWriter(context, keepers, cursor, Reader, _window);
+        foreach (var saved in cursor.Streams)
+        {
+            var stream = catalog.Get(saved.Stream.ToStream());
+            if (stream.Last < saved.Read || stream.Version == 0)
+                catalog.Extend(stream, new DatedNumber(saved.Read, new Instant(cursor.Saved)), context.Now + context.Settings.RememberFor);
+
+            var track = Reader.Follow(stream);
+            track.Seek(new Position(saved.Read, saved.Skipped));
+            track.NextAt = new Instant(cursor.Saved);
+            _cursor.LeaseOf(track).Used = saved.Lease;
+        }
+
+        var mayLackStreams = catalog.All.Count >= StreamCatalog.MinStreams && new Instant(cursor.Saved) + context.Settings.RememberFor < context.Now;
+        if (_search.Best is null ? _search.IsDamaged : mayLackStreams)
+            OnGap(new LogGap(Publisher: null, First: 0, Last: 0));
+    }
+
+    private void Deliver(ILogSubscriber subscriber, CursorWriter cursor, LogReader reader)
+    {
+        if (!_isAnnounced)
+            subscriber.OnBegun(isNew: _search.Best is null);
+
+        _isAnnounced = true;
+        while (_unreported.TryDequeue(out var gap))
+            subscriber.OnGap(gap);
+
+        if (subscriber.MayLoseMessages && _window.TakeTimeout())
+        {
+            context.Output.Warn($"{key}", $"Subscription {key} has not confirmed a message in time, and gets it again. Does the subscriber call Confirm()?");
+            Repeat(subscriber);
+        }
+
+        for (var budget = LogComponent.EntriesPerTurn; _window.HasRoom && reader.Peek() is var (track, entry); budget--)
+        {
+            _hasMore = budget == 0;
+            if (_hasMore)
+                return;
+
+            if (!ReferenceEquals(_opened?.Entry, entry))
+                _opened = (entry, entry.Open());
+
+            if (_opened!.Value.Messages is not { } messages || (messages[0].Sequence, messages[^1].Sequence) != (entry.First, entry.Last))
+                reader.Skip(track, entry.Last);
+            else if (!TryDeliver(messages.AsSpan((int)(track.Next - entry.First)), entry.At, track, subscriber, cursor))
+                return;
+
+            _opened = null;
+        }
+    }
+
+    /// <summary>Returns false if the window or the lease ends before the messages do.</summary>
+    private bool TryDeliver(ReadOnlySpan<EnvelopeBody> messages, Instant at, Track track, ILogSubscriber subscriber, CursorWriter cursor)
+    {
+        var lease = cursor.LeaseOf(track);
+        foreach (var message in messages)
+        {
+            if (subscriber.Wants(message))
+            {
+                if (message.Sequence > lease.Granted)
+                    cursor.Hurry();
+                if (message.Sequence > lease.Granted || !_window.HasRoom)
+                    return false;
+
+                var delivery = new Delivery(message, at, track);
+                _window.Add(delivery);
+                subscriber.Deliver(delivery, mayBeRepeated: message.Sequence <= lease.Used);
+                lease.Used = Math.Max(lease.Used, message.Sequence);
+            }
+
+            track.MarkRead(message.Sequence);
+            lease.Progress.Add(1, context.Now);
+        }
+
+        return true;
+    }
+
+    private void Repeat(ILogSubscriber subscriber)
+    {
+        foreach (var delivery in _window.Unconfirmed)
+            subscriber.Deliver(delivery, mayBeRepeated: true);
+    }
+
+    private void OnGap(LogGap gap)
+    {
+        _gaps++;
+        var lost = gap.Last == 0 ? "an unknown number of broadcasts" : $"broadcasts {gap.First} to {gap.Last} of {gap.Publisher?.ShortId ?? "a publisher"}";
+        context.Output.Warn($"gap {key}", $"Subscription {key} has missed {lost}, which no peer keeps any more. A file keeps them longer: see hypertoken.log.");
+        if (Subscriber is not null)
+            Subscriber.OnGap(gap);
+        else if (_unreported.Count < StreamCatalog.MaxStreams)
+            _unreported.Enqueue(gap);
+    }
+
+    private bool TryEnd()
+    {
+        var isDrained = Subscriber is null || !_window.Unconfirmed.Any() || context.Now >= _stoppedAt + DrainLimit;
+        if (isDrained)
+            _cursor?.Hurry();
+
+        _cursor?.Advance(wantsMore: false);
+        return (isDrained && _cursor is { IsSaved: true } or { HasFailed: true }) || context.Now >= _stoppedAt + (_cursor is null ? DrainLimit / 3 : StopLimit);
+    }
+}
+
+/// <summary>The receiver of a named subscription. No call may enter the log again.</summary>
+internal interface ILogSubscriber
+{
+    /// <summary>Whether a message can get lost in it, as in an actor that crashes. Then unconfirmed messages come again.</summary>
+    bool MayLoseMessages { get; }
+
+    bool Wants(EnvelopeBody message);
+
+    /// <summary>The cursor is saved, so the subscription survives a crash from now on.</summary>
+    void OnBegun(bool isNew);
+
+    void Deliver(Delivery delivery, bool mayBeRepeated);
+
+    void OnGap(LogGap gap);
+
+    /// <summary>Nothing more will come.</summary>
+    void OnEnded();
+}

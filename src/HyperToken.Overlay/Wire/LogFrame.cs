@@ -1,0 +1,46 @@
+using Google.Protobuf;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Wire;
+
+/// <summary>A request or an answer between the logs of two peers. Only peers with <see cref="LinkAbilities.Log"/> know it.</summary>
+internal sealed record LogFrame(LogMessage Message) : Frame
+{
+    /// <summary>The most heads or numbers in one frame. They fit into the smallest frame that a peer may allow.</summary>
+    public const int MaxItems = 512;
+
+    /// <summary>The most peers with a file that one frame names.</summary>
+    public const int MaxFiles = 8;
+
+    /// <summary>The longest name of a node, a topic or a subscription.</summary>
+    public const int MaxNameLength = 256;
+
+    public override FrameKind Kind => FrameKind.Log;
+
+    /// <summary>Returns null if a field is out of range. A request of a later version is valid, and stays unanswered.</summary>
+    public static LogFrame? FromMessage(LogMessage message) => IsValid(message) ? new LogFrame(message) : null;
+
+    public static bool IsValid(Cursor cursor) =>
+        IsValid(cursor.Name) && cursor is { Since: >= 0, Created: >= 0, Saved: >= 0, Version: <= long.MaxValue }
+        && cursor.Streams.All(each => IsPlace(each.Stream, each.Read | each.Skipped | each.Lease));
+
+    private static bool IsValid(LogMessage message) => message switch
+    {
+        { ListHeads: { } list } => list.Node.Length <= MaxNameLength,
+        { Heads: { } list } => list is { Heads.Count: <= MaxItems, Files.Count: <= MaxFiles }
+            && list.Heads.All(head => IsPlace(head.Stream, head.Last) && head.Publisher.Length is 0 or PeerId.Size),
+        { Read: { } read } => IsPlace(read.Stream, read.First | read.Last),
+        { Page: { } page } => page.LeftOut <= long.MaxValue && (page.Rest == 0 || page.Entries is [{ Content.IsEmpty: false }]),
+        { FindCursor: { } name } => IsValid(name),
+        { KeepCursor: { } cursor } => IsValid(cursor),
+        { Kept.Cursor: { } cursor } => IsValid(cursor),
+        { CheckDisk: { } check } => check.Numbers.Count is > 0 and <= MaxItems && IsPlace(check.Stream, check.Numbers.Max()),
+        _ => true,
+    };
+
+    private static bool IsValid(CursorName? name) => name is { Node.Length: <= MaxNameLength, Topic.Length: <= MaxNameLength, Name.Length: <= MaxNameLength };
+
+    private static bool IsPlace(ByteString stream, ulong number) => stream.Length == StreamId.Size && number <= long.MaxValue;
+}
