@@ -70,8 +70,8 @@ public sealed class ChildCrashTests : FaultTestKit
     {
         var settings = Settings(string.Empty);
         var self = new Contact(PeerId.Derive(1, 0));
-        var memory = new PeerMemory(self, settings, new Log.LogHost(Sys.HyperToken(), self, settings, cluster: null));
-        var blueprint = new PeerBlueprint(new Contact(PeerId.Derive(1, 0)), null, [], settings, 1, null, Extension.Network, new PeerClock(), Sys.Materializer(), memory);
+        var memory = new PeerMemory(self, settings, new HyperToken.Log.LogHost(Extension, self, settings, cluster: null));
+        var blueprint = new PeerBlueprint(self, null, [], settings, 1, null, Extension.Network, new PeerClock(), Sys.Materializer(), memory);
         var parent = Sys.ActorOf(Props.Create(() => new DeafParent(blueprint, TestActor)));
         parent.Tell(new SignalMessage(new ContactSeen(Silent)));
         await FishForMessageAsync(message => message is SignalMessage { Signal: SnapshotPublished }, Patience);
