@@ -10,15 +10,6 @@ namespace HyperToken.Sqlite;
 /// </summary>
 internal sealed class SqliteClaims : IClaimDatabase
 {
-    /// <summary>The format of the file. Versions that cannot read a later one say so.</summary>
-    private const long Format = 1;
-
-    /// <summary>Marks files of this kind: "HTcl".</summary>
-    private const long Application = 0x4854636C;
-
-    /// <summary>How long to wait for a process that is about to end.</summary>
-    private const int LockSeconds = 5;
-
     private const string Schema = """
         CREATE TABLE claims (
             peer BLOB NOT NULL,     -- the id of the peer that keeps the claim
@@ -36,15 +27,15 @@ internal sealed class SqliteClaims : IClaimDatabase
     /// <exception cref="ClaimFileException">The file cannot be used.</exception>
     public SqliteClaims(string path)
     {
-        _connection = new SqliteConnection(new SqliteConnectionStringBuilder { DataSource = path, Pooling = false, DefaultTimeout = LockSeconds }.ToString());
+        _connection = Connections.To(path);
         try
         {
-            Open(path);
+            _connection.OpenForWriting(lockingMode => Prepare(path, lockingMode));
         }
         catch (Exception failure)
         {
             _connection.Dispose();
-            throw failure as ClaimFileException ?? new ClaimFileException($"The file of claims {path} cannot be used: {ReasonOf(failure, path)}", failure);
+            throw failure as ClaimFileException ?? FileKind.Claims.Unusable(path, failure);
         }
     }
 
@@ -52,7 +43,7 @@ internal sealed class SqliteClaims : IClaimDatabase
     {
         lock (_lock)
         {
-            using var select = Command("SELECT claim FROM claims WHERE peer = $peer ORDER BY rowid", ("$peer", peer.ToByteArray()));
+            using var select = _connection.Command("SELECT claim FROM claims WHERE peer = $peer ORDER BY rowid", ("$peer", peer.ToByteArray()));
             using var reader = select.ExecuteReader();
             var claims = new List<byte[]>();
             while (reader.Read())
@@ -67,8 +58,9 @@ internal sealed class SqliteClaims : IClaimDatabase
         lock (_lock)
         {
             using var transaction = _connection.BeginTransaction();
-            using var delete = Command("DELETE FROM claims WHERE peer = $peer AND key = $key", ("$peer", null), ("$key", null));
-            using var insert = Command("INSERT INTO claims VALUES ($peer, $key, $until, $claim)", ("$peer", null), ("$key", null), ("$until", null), ("$claim", null));
+            using var delete = _connection.Command("DELETE FROM claims WHERE peer = $peer AND key = $key", ("$peer", null), ("$key", null));
+            using var insert = _connection.Command(
+                "INSERT INTO claims VALUES ($peer, $key, $until, $claim)", ("$peer", null), ("$key", null), ("$until", null), ("$claim", null));
             foreach (var stored in keys)
             {
                 var (peer, key) = (stored.Peer.ToByteArray(), stored.Key.ToByteArray());
@@ -87,98 +79,26 @@ internal sealed class SqliteClaims : IClaimDatabase
             _connection.Dispose();
     }
 
-    private void Open(string path)
+    private void Prepare(string path, string lockingMode)
     {
-        try
-        {
-            Open(path, lockingMode: "NORMAL");
-        }
-        catch (SqliteException failure) when (failure.SqliteErrorCode == SQLitePCL.raw.SQLITE_IOERR)
-        {
-            // Readers need a file of shared memory, which a full disk and some file systems refuse. The claims matter more than readers do.
-            _connection.Close();
-            Open(path, lockingMode: "EXCLUSIVE");
-        }
-    }
-
-    private void Open(string path, string lockingMode)
-    {
-        _connection.Open();
-        Run($"PRAGMA locking_mode = {lockingMode}");
-
         // The journal mode is a change to the file, so look first whose it is.
         bool isNew;
         using (_connection.BeginTransaction())
-            isNew = IsNew(path);
+            isNew = FileKind.Claims.IsNew(_connection, path);
 
         // FULL: a batch survives a crash of the machine.
-        Run("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL");
+        _connection.Run("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL");
 
         // Every connection holds a shared lock from its first read until it closes. So one exclusive transaction proves that no other process uses the
         // file. SQLite returns from that mode only if it has read the file in the normal one before.
-        Run("SELECT count(*) FROM sqlite_schema; PRAGMA locking_mode = EXCLUSIVE");
+        _connection.Run("SELECT count(*) FROM sqlite_schema; PRAGMA locking_mode = EXCLUSIVE");
         using var transaction = _connection.BeginTransaction();
-        Run($"PRAGMA locking_mode = {lockingMode}");
+        _connection.Run($"PRAGMA locking_mode = {lockingMode}");
         if (isNew)
-            Run($"PRAGMA application_id = {Application}; PRAGMA user_version = {Format}; {Schema}");
+            _connection.Run(FileKind.Claims.Mark + Schema);
 
-        Run($"DELETE FROM claims WHERE until <= {DateTimeOffset.UtcNow.ToUnixTimeSeconds()}");
+        _connection.Run($"DELETE FROM claims WHERE until <= {DateTimeOffset.UtcNow.ToUnixTimeSeconds()}");
         transaction.Commit();
-    }
-
-    /// <summary>Whether the file is empty, and not one of claims.</summary>
-    /// <exception cref="ClaimFileException">It holds something else.</exception>
-    private bool IsNew(string path)
-    {
-        var (application, format) = (Number("PRAGMA application_id"), Number("PRAGMA user_version"));
-        if (application == 0 && Number("SELECT count(*) FROM sqlite_schema") == 0)
-            return true;
-        if (application != Application)
-            throw new ClaimFileException($"The file {path} is a database of another program. Name another file, or one that does not exist yet.");
-        if (format > Format)
-            throw new ClaimFileException($"The file of claims {path} was written by a later version of HyperToken, in format {format}; this one knows formats up to {Format}.");
-
-        return false;
-    }
-
-    private static string ReasonOf(Exception failure, string path) => (failure as SqliteException)?.SqliteErrorCode switch
-    {
-        SQLitePCL.raw.SQLITE_BUSY => "it is in use. Give each process a file of its own.",
-        SQLitePCL.raw.SQLITE_NOTADB => "it holds something else. Name another file, or one that does not exist yet.",
-        SQLitePCL.raw.SQLITE_CORRUPT => "it is damaged. Replace it by a copy, or name another file: other peers have the claims, too.",
-        SQLitePCL.raw.SQLITE_CANTOPEN => SystemReasonOf(path) ?? failure.Message,
-        _ => failure.Message,
-    };
-
-    /// <summary>Returns why the system does not open a file, which SQLite does not say.</summary>
-    private static string? SystemReasonOf(string path)
-    {
-        if (Directory.Exists(path))
-            return "it is a folder.";
-
-        try
-        {
-            File.Open(path, FileMode.OpenOrCreate, FileAccess.ReadWrite).Dispose();
-            return null;
-        }
-        catch (DirectoryNotFoundException)
-        {
-            return "its folder is not there.";
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            return failure.Message;
-        }
-    }
-
-    private SqliteCommand Command(string text, params (string Name, object? Value)[] parameters)
-    {
-        var command = _connection.CreateCommand();
-        command.CommandText = text;
-        foreach (var (name, value) in parameters)
-            command.Parameters.Add(new SqliteParameter(name, value));
-
-        return command;
     }
 
     private static void Run(SqliteCommand command, params object[] values)
@@ -187,17 +107,5 @@ internal sealed class SqliteClaims : IClaimDatabase
             command.Parameters[i].Value = values[i];
 
         command.ExecuteNonQuery();
-    }
-
-    private void Run(string text)
-    {
-        using var command = Command(text);
-        command.ExecuteNonQuery();
-    }
-
-    private long Number(string text)
-    {
-        using var command = Command(text);
-        return (long)command.ExecuteScalar()!;
     }
 }

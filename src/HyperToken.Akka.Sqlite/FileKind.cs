@@ -1,0 +1,66 @@
+using HyperToken.Storage;
+using Microsoft.Data.Sqlite;
+using static SQLitePCL.raw;
+
+namespace HyperToken.Sqlite;
+
+/// <summary>Recognises one kind of our files, and explains why such a file cannot be used.</summary>
+/// <param name="Name">The name of the kind in messages.</param>
+/// <param name="Application">The number that marks such files.</param>
+/// <param name="Format">The latest format. A file in a later one is refused.</param>
+/// <param name="IfDamaged">The remedy for a damaged file.</param>
+/// <param name="Failure">Creates the exception for a message and its cause.</param>
+internal sealed record FileKind(string Name, long Application, long Format, string IfDamaged, Func<string, Exception?, Exception> Failure)
+{
+    /// <summary>How long to wait for a process that is about to end.</summary>
+    public const int LockSeconds = 5;
+
+    /// <summary>Marked "HTcl".</summary>
+    public static readonly FileKind Claims = new(
+        "file of claims", 0x4854636C, Format: 1, "Replace it by a copy, or name another file: other peers have the claims, too.",
+        (message, cause) => cause is null ? new ClaimFileException(message) : new ClaimFileException(message, cause));
+
+    /// <summary>Marked "HTlg".</summary>
+    public static readonly FileKind Log = new(
+        "log file", 0x48546C67, Format: 1, "Stop the peer, move the file away with its -wal file, and start again: the peer fetches what others keep.",
+        (message, cause) => new LogFileException(message, cause));
+
+    /// <summary>The statements that mark a new file.</summary>
+    public string Mark => $"PRAGMA application_id = {Application}; PRAGMA user_version = {Format};";
+
+    /// <summary>Returns true for an empty file and false for one of this kind. Throws for any other.</summary>
+    public bool IsNew(SqliteConnection connection, string path)
+    {
+        var (application, format) = (connection.Number("PRAGMA application_id"), connection.Number("PRAGMA user_version"));
+        if (application == 0 && connection.Number("SELECT count(*) FROM sqlite_schema") == 0)
+            return true;
+
+        if (application != Application)
+        {
+            var content = Array.Find([Claims, Log], kind => kind.Application == application)?.Name ?? "database of another program";
+            throw Failure($"The file {path} is a {content}, not a {Name}. Name another file.", null);
+        }
+
+        return format <= Format ? false : throw Failure(
+            $"The {Name} {path} was written by a later version of HyperToken, in format {format}; this one knows formats up to {Format}. Use that version, or name another file.",
+            null);
+    }
+
+    public Exception Unusable(string path, string reason, Exception? cause = null) => Failure($"The {Name} {path} cannot be used: {reason}", cause);
+
+    public Exception Unusable(string path, Exception cause) => Unusable(path, ReasonOf(cause, path), cause);
+
+    private string ReasonOf(Exception failure, string path) => (failure as SqliteException)?.SqliteErrorCode switch
+    {
+        SQLITE_BUSY => "it is in use. Give each process a file of its own.",
+        SQLITE_NOTADB => "it holds something else. Name another file.",
+        SQLITE_CORRUPT => $"it is damaged. {IfDamaged}",
+        SQLITE_FULL => "the disk is full. Make room on it.",
+        SQLITE_IOERR => "the system reports an I/O error. Check that the disk works and has room.",
+        SQLITE_CANTOPEN when Directory.Exists(path) => "it is a folder. Name a file in it.",
+        SQLITE_CANTOPEN when !Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(path))) => "its folder is not there. Create it.",
+        SQLITE_CANTOPEN => "the system does not open it. Check that this user may write to the file and its folder, and that the disk has room.",
+        SQLITE_READONLY => "it is read-only. Let this user write to the file and its folder.",
+        _ => failure.Message,
+    };
+}

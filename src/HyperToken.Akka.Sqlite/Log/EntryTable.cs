@@ -1,0 +1,152 @@
+using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Log;
+
+namespace HyperToken.Sqlite;
+
+/// <summary>The entries of a log file. New rows go to the end of the table, and there is only one index, so that a commit writes few pages.</summary>
+/// <param name="sql">The file.</param>
+/// <param name="onDamage">Hears the description of a row that is damaged.</param>
+internal sealed class EntryTable(Statements sql, Action<string> onDamage)
+{
+    public const string Schema = """
+        CREATE TABLE entries (
+            id INTEGER PRIMARY KEY,   -- grows in the order of writing
+            stream BLOB NOT NULL,     -- one life of one publisher
+            first INTEGER NOT NULL,   -- the numbers of the messages
+            last INTEGER NOT NULL,
+            at INTEGER NOT NULL,      -- their arrival, in microseconds of Unix time
+            chunked INTEGER NOT NULL, -- 0 if bytes is an envelope, 1 if it is a ChunkList of log.proto
+            checksum INTEGER NOT NULL,
+            bytes BLOB NOT NULL
+        );
+        CREATE INDEX entries_by_number ON entries (stream, last, at);
+        """;
+
+    private const string Select = "SELECT stream, first, last, at, bytes, chunked, checksum, id FROM entries";
+
+    /// <summary>For each stream, a number beyond which it has no entry.</summary>
+    private readonly Dictionary<StreamId, ulong> _ends = [];
+    private long? _lastId;
+
+    /// <inheritdoc cref="ILogStore.Read"/>
+    public List<LogEntry> Read(StreamId stream, ulong from, int bytes)
+    {
+        var entries = new List<LogEntry>();
+        using var rows = sql[$"{Select} WHERE stream = ? AND last >= ? ORDER BY last"].With(stream).With(from).Read();
+        while ((bytes > 0 || entries.Count == 0) && rows.Next())
+        {
+            if (EntryOf(rows) is { } entry)
+            {
+                entries.Add(entry);
+                bytes -= entry.Bytes.Length;
+            }
+        }
+
+        return entries;
+    }
+
+    /// <summary>
+    /// Finds the last message before a time by bisection. Times grow with numbers, except for entries that came late, so each probe looks at
+    /// 256 entries. Only a longer run of late ones can make the answer too early, and then a reader gets more than it has asked for.
+    /// </summary>
+    public DatedNumber LastBefore(StreamId stream, Instant time)
+    {
+        var probe = sql["SELECT max(last), at FROM (SELECT last, at FROM entries WHERE stream = ? AND last >= ? ORDER BY last LIMIT 256) WHERE at < ?"];
+        DatedNumber found = default;
+        for (var high = ReadEnd(stream); found.Number < high;)
+        {
+            var middle = high - ((high - found.Number) / 2);
+            using var rows = probe.With(stream).With(middle).With(time).Read();
+            if (rows.Next() && rows.Number(0) >= middle)
+                found = new DatedNumber(rows.Number(0), rows.Time(1));
+            else
+                high = middle - 1;
+        }
+
+        return found;
+    }
+
+    public void Add(LogEntry entry, Instant now)
+    {
+        var end = _ends.TryGetValue(entry.Stream, out var known) ? known : ReadEnd(entry.Stream);
+        _ends[entry.Stream] = Math.Max(end, entry.Last);
+        if (entry.First <= end)
+        {
+            // Read leaves out damaged rows, so they are replaced.
+            if (Read(entry.Stream, entry.Last, bytes: 1) is [var next] && next.First <= entry.First)
+                return;
+
+            sql["DELETE FROM entries WHERE stream = ? AND last BETWEEN ? AND ?"].With(entry.Stream).With(entry.First).With(entry.Last).Run();
+        }
+
+        // SQLite would use the ids of deleted rows again, and a program that follows the file would miss the new rows.
+        _lastId = (_lastId ?? Math.Max(now.Micros, sql["SELECT max(id) FROM entries"].Scalar())) + 1;
+        sql["INSERT INTO entries VALUES (?, ?, ?, ?, ?, ?, ?, ?)"].With(_lastId.Value)
+            .With(entry.Stream).With(entry.First).With(entry.Last).With(entry.At).With(entry.IsChunked).With(ChecksumOf(entry)).With(entry.Bytes.Span).Run();
+    }
+
+    public void Remove(StreamId stream)
+    {
+        sql["DELETE FROM entries WHERE stream = ?"].With(stream).Run();
+        _ends.Remove(stream);
+    }
+
+    public void Remove(EntryRow row) => sql["DELETE FROM entries WHERE id = ?"].With(row.Id).Run();
+
+    public void OnRollback() => _ends.Clear();
+
+    /// <summary>Walks through all streams, each in order and the oldest entry first. No read stays open between two steps.</summary>
+    /// <param name="start">Returns the number after which a stream's walk begins.</param>
+    public IEnumerable<EntryRow> OldestFirst(Func<StreamId, ulong> start)
+    {
+        var fronts = new PriorityQueue<EntryRow, (Instant, long)>();
+        foreach (var stream in Streams())
+            EnqueueAfter(stream, start(stream));
+
+        while (fronts.TryDequeue(out var row, out _))
+        {
+            yield return row;
+            EnqueueAfter(row.Stream, row.Last);
+        }
+
+        void EnqueueAfter(StreamId stream, ulong number)
+        {
+            using var rows = sql["SELECT id, last, at, length(bytes) FROM entries WHERE stream = ? AND last > ? ORDER BY last"].With(stream).With(number).Read();
+            if (rows.Next() && rows.Number(1) > number)
+                fronts.Enqueue(new EntryRow(rows.Integer(0), stream, rows.Number(1), rows.Time(2), rows.Integer(3)), (rows.Time(2), rows.Integer(0)));
+        }
+    }
+
+    private static long ChecksumOf(LogEntry entry) =>
+        Checksum.Of(entry.Bytes.Span, entry.Stream.High, entry.Stream.Low, entry.First, entry.Last, (ulong)entry.At.Micros, entry.IsChunked ? 1u : 0u);
+
+    private HashSet<StreamId> Streams()
+    {
+        // It jumps from stream to stream in the index, and does not read the entries between.
+        using var rows = sql["""
+            WITH RECURSIVE found (id) AS (SELECT min(stream) FROM entries UNION SELECT (SELECT min(stream) FROM entries WHERE stream > found.id) FROM found)
+            SELECT id FROM found WHERE id NOT NULL
+            """].Read();
+        var streams = new HashSet<StreamId>();
+        while (rows.Next())
+            streams.Add(rows.Stream(0));
+
+        return streams;
+    }
+
+    private ulong ReadEnd(StreamId stream) => (ulong)sql["SELECT max(last) FROM entries WHERE stream = ?"].With(stream).Scalar();
+
+    private LogEntry? EntryOf(Statement.Rows row)
+    {
+        var entry = new LogEntry(row.Stream(0), row.Number(1), row.Number(2), row.Time(3), row.Bytes(4).ToArray(), IsChunked: row.Integer(5) != 0);
+        if (ChecksumOf(entry) == row.Integer(6))
+            return entry;
+
+        onDamage($"messages {entry.First} to {entry.Last} of a publisher");
+        return null;
+    }
+}
+
+/// <summary>The place, age and size of an entry in the file.</summary>
+internal readonly record struct EntryRow(long Id, StreamId Stream, ulong Last, Instant At, long Bytes);

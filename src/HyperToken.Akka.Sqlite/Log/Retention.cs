@@ -1,0 +1,43 @@
+using HyperToken.Overlay;
+using HyperToken.Overlay.Log;
+
+namespace HyperToken.Sqlite;
+
+/// <summary>Removes the oldest entries beyond <c>keep-for</c> and <c>keep-bytes</c>. A stream loses them from its beginning, so it gets no holes.</summary>
+internal sealed class Retention(EntryTable entries, LogSettings settings)
+{
+    /// <summary>A commit removes at most so much more than it adds, because publishers wait for it.</summary>
+    public const long MaxStepBytes = 8 << 20;
+
+    /// <summary>A little less than a row needs beside its messages.</summary>
+    private const int RowBytes = 64;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    /// <summary>A full file makes this much extra room, so that most commits remove nothing.</summary>
+    private readonly long _spareBytes = Math.Min(settings.KeepBytes / 32, 1 << 20);
+    private Instant _dueAt;
+
+    /// <summary>Makes room before entries are added. So they use the freed pages, and their own commit never removes them.</summary>
+    public void MakeRoom(IReadOnlyList<LogEntry> coming, long usedBytes, Instant now)
+    {
+        var needed = coming.Sum(entry => (long)entry.Bytes.Length + RowBytes);
+        var excess = usedBytes + needed - settings.KeepBytes;
+        if (excess <= 0 && now < _dueAt)
+            return;
+
+        var (wanted, freed) = (excess > 0 ? excess + _spareBytes : 0, 0L);
+        foreach (var row in entries.OldestFirst(start: _ => 0))
+        {
+            if (freed >= wanted && row.At + settings.KeepFor > now)
+                break;
+            if (freed >= needed + MaxStepBytes)
+                return;
+
+            entries.Remove(row);
+            freed += row.Bytes + RowBytes;
+        }
+
+        _dueAt = now + Interval;
+    }
+}

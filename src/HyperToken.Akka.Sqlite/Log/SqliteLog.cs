@@ -1,0 +1,150 @@
+using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Log;
+using HyperToken.Storage;
+using Microsoft.Data.Sqlite;
+using static SQLitePCL.raw;
+
+namespace HyperToken.Sqlite;
+
+/// <summary>A peer's log in a file of SQLite. Other programs may read the file meanwhile, but a second peer is refused.</summary>
+internal sealed class SqliteLog : ILogStore
+{
+    private const int PageBytes = 8 << 10;
+    private const long MaxWalBytes = 8 << 20;
+
+    private readonly string _path;
+    private readonly Action<string> _warn;
+    private readonly Statements _sql;
+    private readonly EntryTable _entries;
+    private readonly HeadTable _heads;
+    private readonly CursorTable _cursors;
+    private readonly Retention _retention;
+    private WriterLock? _lock;
+    private long _pageBytes;
+
+    /// <summary>Opens a file, which is created if it does not exist.</summary>
+    /// <param name="settings">The path and the limits.</param>
+    /// <param name="warn">Hears of trouble that the store has overcome.</param>
+    /// <exception cref="LogFileException">The file cannot be used.</exception>
+    public SqliteLog(LogSettings settings, Action<string> warn)
+    {
+        (_path, _warn) = (Path.GetFullPath(settings.Path!), warn);
+        Connection = Connections.To(_path);
+        _sql = new Statements(Connection);
+        (_entries, _heads, _cursors) = (new EntryTable(_sql, OnDamage), new HeadTable(_sql, OnDamage), new CursorTable(_sql, OnDamage));
+        _retention = new Retention(_entries, settings);
+        try
+        {
+            if (!Connection.OpenForWriting(_ => Prepare(settings)))
+                warn($"Other programs cannot read the log file {_path} while this peer runs: the disk is full, or offers no shared memory.");
+
+            Bytes = ReadUsedBytes();
+        }
+        catch (Exception failure)
+        {
+            Dispose();
+            throw failure as LogFileException ?? FileKind.Log.Unusable(_path, failure);
+        }
+    }
+
+    public long Bytes { get; private set; }
+
+    internal SqliteConnection Connection { get; }
+
+    public IReadOnlyList<StreamHead> ReadHeads() => Use(_heads.Read);
+
+    public byte[]? ReadCursor(CursorKey key) => Use(() => _cursors.Read(key));
+
+    public IReadOnlyList<LogEntry> Read(StreamId stream, ulong from, int bytes) => Use(() => _entries.Read(stream, from, bytes));
+
+    public DatedNumber LastBefore(StreamId stream, Instant time) => Use(() => _entries.LastBefore(stream, time));
+
+    public void Write(LogBatch batch, Instant now) => Bytes = Use(() =>
+    {
+        _sql["BEGIN IMMEDIATE"].Run();
+        try
+        {
+            Apply(batch, now);
+            var bytes = ReadUsedBytes();
+            _sql["COMMIT"].Run();
+            return bytes;
+        }
+        catch
+        {
+            // After some failures SQLite has rolled back already, and this one fails without harm.
+            sqlite3_exec(Connection.Handle, "ROLLBACK");
+            _entries.OnRollback();
+            throw;
+        }
+    });
+
+    public void Dispose()
+    {
+        _sql.Dispose();
+        Connection.Dispose();
+        _lock?.Dispose();
+    }
+
+    private void Prepare(LogSettings settings)
+    {
+        // SQLite opens a file that it may not write, and would fail only at the first commit.
+        if (sqlite3_db_readonly(Connection.Handle, "main") == 1)
+            SqliteException.ThrowExceptionForRC(SQLITE_READONLY, db: null);
+
+        _lock ??= new WriterLock(Connection);
+        var isNew = FileKind.Log.IsNew(Connection, _path);
+        var walBytes = Math.Min(settings.KeepBytes / 4, MaxWalBytes);
+        Connection.Run($"""
+            PRAGMA busy_timeout = 1000;
+            PRAGMA page_size = {PageBytes};
+            PRAGMA journal_mode = WAL;
+            PRAGMA synchronous = {(settings.Sync ? "FULL" : "NORMAL")};
+            PRAGMA wal_autocheckpoint = {walBytes / PageBytes};
+            PRAGMA journal_size_limit = {2 * walBytes};
+            """);
+        if (isNew)
+            Connection.Run($"BEGIN; {FileKind.Log.Mark} {EntryTable.Schema} {HeadTable.Schema} {CursorTable.Schema} COMMIT");
+
+        _pageBytes = Connection.Number("PRAGMA page_size");
+    }
+
+    private void Apply(LogBatch batch, Instant now)
+    {
+        foreach (var stream in batch.Forgotten)
+        {
+            _entries.Remove(stream);
+            _heads.Remove(stream);
+        }
+
+        _retention.MakeRoom(batch.Entries, batch.Forgotten.Count == 0 ? Bytes : ReadUsedBytes(), now);
+        foreach (var entry in batch.Entries)
+            _entries.Add(entry, now);
+        foreach (var head in batch.Heads)
+            _heads.Save(head);
+        foreach (var (key, cursor) in batch.Cursors)
+        {
+            if (_cursors.Save(key, cursor, now))
+                _warn($"The log file {_path} keeps at most {CursorTable.MaxCursors} cursors, and has dropped the one that was saved longest ago.");
+        }
+    }
+
+    private long ReadUsedBytes() => (_sql["PRAGMA page_count"].Scalar() - _sql["PRAGMA freelist_count"].Scalar()) * _pageBytes;
+
+    private T Use<T>(Func<T> work)
+    {
+        // Reads check too, because they prove to publishers that a message is on this disk.
+        _lock!.CheckFile();
+        try
+        {
+            return work();
+        }
+        catch (SqliteException failure)
+        {
+            throw FileKind.Log.Unusable(_path, failure);
+        }
+    }
+
+    private void OnDamage(string row) =>
+        _warn($"The log file {_path} has a damaged row ({row}). It counts as missing, and is fetched from peers that have it. Check the disk.");
+}

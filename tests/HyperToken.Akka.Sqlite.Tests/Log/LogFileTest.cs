@@ -1,0 +1,41 @@
+using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Log;
+
+namespace HyperToken.Sqlite.Tests;
+
+/// <summary>A folder for log files, and entries to put into them.</summary>
+public abstract class LogFileTest : IDisposable
+{
+    private protected static readonly StreamId Alice = new(1, 2);
+    private protected static readonly StreamId Bob = new(ulong.MaxValue, 4);
+    private protected static readonly CursorKey Billing = new("node-1", "orders", "billing");
+    private protected static readonly LogBatch Nothing = new([], [], [], new Dictionary<CursorKey, byte[]>());
+
+    protected string Folder { get; } = Directory.CreateTempSubdirectory("hypertoken-").FullName;
+
+    protected List<string> Warnings { get; } = [];
+
+    public void Dispose()
+    {
+        Directory.Delete(Folder, recursive: true);
+        GC.SuppressFinalize(this);
+    }
+
+    private protected static Instant Second(long second) => new(second * TimeSpan.MicrosecondsPerSecond);
+
+    /// <summary>Returns one of Alice's messages. It arrived at the second of its number.</summary>
+    private protected static LogEntry Entry(int number, int bytes = 300) => new(
+        Alice, (ulong)number, (ulong)number, Second(number), System.Text.Encoding.ASCII.GetBytes($"message {number}".PadRight(bytes, '.')), IsChunked: false);
+
+    private protected static void Write(SqliteLog log, params IEnumerable<LogEntry> entries) => log.Write(Nothing with { Entries = [.. entries] }, Instant.Zero);
+
+    private protected static int[] Numbers(SqliteLog log, StreamId? stream = null) => [.. log.Read(stream ?? Alice, 0, int.MaxValue).Select(entry => (int)entry.Last)];
+
+    private protected static string Describe(LogEntry entry) => $"{entry} {Convert.ToHexString(entry.Bytes.Span)}";
+
+    private protected string PathOf(string name) => Path.Combine(Folder, name);
+
+    private protected SqliteLog Open(string name = "log", LogSettings? settings = null) =>
+        new((settings ?? new LogSettings { Sync = false }) with { Path = PathOf(name) }, Warnings.Add);
+}
