@@ -6,6 +6,7 @@ using HyperToken.Benchmarks.Crowded;
 using HyperToken.Benchmarks.CutOff;
 using HyperToken.Benchmarks.Large;
 using HyperToken.Benchmarks.Live;
+using HyperToken.Benchmarks.Log;
 using HyperToken.Benchmarks.Overload;
 using HyperToken.Benchmarks.SlowLinks;
 using HyperToken.Benchmarks.Steady;
@@ -27,6 +28,12 @@ switch (args)
         return await SteadyRun.RunAsync(args[1..]);
     case ["cluster", ..]:
         return await ClusterRun.RunAsync(args[1..]);
+    case ["log"] or ["log", _]:
+        return await LogRun.RunAsync(args.ElementAtOrDefault(1));
+    case ["catch-up"]:
+        return await CatchUpRun.RunAsync();
+    case [CatchUpRun.ReturningVerb, var seed, var count] when int.TryParse(count, out var expected):
+        return await CatchUpRun.ReturnAsync(seed, expected);
     case ["crowded", ..]:
         return await CrowdedRun.RunAsync(args[1..]);
     case ["large", ..]:

@@ -1,0 +1,94 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Akka.Actor;
+using HyperToken.Benchmarks.Cluster;
+
+namespace HyperToken.Benchmarks.Log;
+
+/// <summary>
+/// A node comes back to a million messages, which the publisher has in its file. It runs in a process of its own, to show its memory.
+/// Meanwhile the publisher sends 200 messages a second to a third node.
+/// </summary>
+internal static class CatchUpRun
+{
+    public const string ReturningVerb = "catch-up-node";
+
+    private const int Messages = 1_000_000;
+    private const int Reports = 5;
+    private const string LiveTopic = "prices";
+    private static readonly TimeSpan QuietTime = TimeSpan.FromSeconds(15);
+
+    public static async Task<int> RunAsync()
+    {
+        var folder = Directory.CreateTempSubdirectory("hypertoken-log").FullName;
+        try
+        {
+            await using var publisher = await LogNode.StartAsync(seed: null, LogNode.WithFile(folder, sync: true));
+            await using var other = await LogNode.StartAsync(publisher.Address, log: "");
+            await MeasureAsync(publisher, other);
+            return 0;
+        }
+        finally
+        {
+            Directory.Delete(folder, recursive: true);
+        }
+    }
+
+    /// <summary>One life of the node: it subscribes, reads so many messages, and stops.</summary>
+    public static async Task<int> ReturnAsync(string seed, int expected)
+    {
+        await using var node = await LogNode.StartAsync(Address.Parse(seed), "node-name = returning");
+        var (all, next, began) = (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), 0, Stopwatch.GetTimestamp());
+        Console.WriteLine("The node has joined.");
+        await node.SubscribeNamedAsync(message =>
+        {
+            if (Payload.NumberOf(message) != next++)
+                all.TrySetException(new InvalidOperationException($"Message {next - 1} is missing."));
+            if (next % (Messages / Reports) == 0)
+                Console.WriteLine(FormattableString.Invariant($"{next:#,0} after {Stopwatch.GetElapsedTime(began).TotalSeconds:0.0} s, in {Environment.WorkingSet >> 20} MiB"));
+            if (next == expected)
+                all.TrySetResult();
+        });
+        await (expected == 0 ? Task.CompletedTask : all.Task.WaitAsync(TimeSpan.FromMinutes(5)));
+        return 0;
+    }
+
+    private static async Task MeasureAsync(LogNode publisher, LogNode other)
+    {
+        using (var firstLife = StartNode(publisher, expected: 0))
+            await firstLife.WaitForExitAsync();
+
+        var payload = Payload.Bytes(256);
+        foreach (var numbers in Enumerable.Range(0, Messages).Chunk(256))
+            await Task.WhenAll(numbers.Select(number => publisher.Topics.PublishAsync(LogNode.Topic, payload.Create(number))));
+
+        var latencies = new ConcurrentQueue<double>();
+        await other.SubscribeAsync(LiveTopic, sent => latencies.Enqueue(Stopwatch.GetElapsedTime(BitConverter.ToInt64((byte[])sent)).TotalMilliseconds));
+        await using var live = new Timer(_ => publisher.Topics.PublishAsync(LiveTopic, BitConverter.GetBytes(Stopwatch.GetTimestamp())), null, 0, period: 5);
+        await Task.Delay(QuietTime / 3);
+        await PrintLatencyAsync("before", Task.Delay(QuietTime));
+
+        using var node = StartNode(publisher, Messages);
+        await node.StandardOutput.ReadLineAsync();
+        await PrintLatencyAsync("meanwhile", PrintProgressAsync(node));
+        await node.WaitForExitAsync();
+        await PrintLatencyAsync("afterwards", Task.Delay(QuietTime));
+
+        async Task PrintLatencyAsync(string when, Task during)
+        {
+            latencies.Clear();
+            await during;
+            var sorted = latencies.ToArray().Order().ToArray();
+            Console.WriteLine(FormattableString.Invariant($"The others {when}: p50 {sorted[sorted.Length / 2]:0.0} ms, p99 {sorted[sorted.Length * 99 / 100]:0.0} ms"));
+        }
+    }
+
+    private static async Task PrintProgressAsync(Process node)
+    {
+        for (var i = 0; i < Reports; i++)
+            Console.WriteLine(await node.StandardOutput.ReadLineAsync() ?? throw new InvalidOperationException("The returning node has failed."));
+    }
+
+    private static Process StartNode(LogNode seed, int expected) => Process.Start(
+        new ProcessStartInfo("dotnet", [typeof(CatchUpRun).Assembly.Location, ReturningVerb, $"{seed.Address}", $"{expected}"]) { RedirectStandardOutput = true })!;
+}

@@ -1,0 +1,90 @@
+using System.Diagnostics;
+using System.Globalization;
+using HyperToken.Benchmarks.Cluster;
+
+namespace HyperToken.Benchmarks.Log;
+
+/// <summary>Measures what log files cost, in turns with a cluster without them and with NATS JetStream.</summary>
+internal static class LogRun
+{
+    public const int Subscribers = 3;
+
+    private const int Publishers = 64;
+    private const int Messages = 50_000;
+    private const int InFlight = 1024;
+    private const int WarmUpRounds = 2;
+    private const int Rounds = 5;
+    private static readonly Payload Payload = Payload.Bytes(256);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+
+    public static async Task<int> RunAsync(string? natsServer)
+    {
+        var (folder, count) = (Directory.CreateTempSubdirectory("hypertoken-log").FullName, new DeliveryCount());
+        var systems = new List<(string Name, IDurableSystem System, List<Figures> Rounds)>();
+        try
+        {
+            foreach (var (files, sync) in ((int, bool)[])[(0, false), (1, true), (3, true), (1, false), (3, false)])
+                systems.Add(($"HyperToken | {files} | {(sync ? "on" : "off")}", await LogCluster.StartAsync(folder, files, sync, count), []));
+            foreach (var servers in natsServer is null ? [] : (int[])[1, 3])
+                systems.Add(($"JetStream | {servers} | off", await JetStream.StartAsync(natsServer!, folder, servers, count), []));
+
+            for (var round = 0; round < WarmUpRounds + Rounds; round++)
+            {
+                foreach (var (_, system, rounds) in systems)
+                    rounds.Add(await MeasureAsync(system, count));
+            }
+
+            Print([.. systems.Select(each => (each.Name, each.Rounds[WarmUpRounds..]))]);
+            return 0;
+        }
+        finally
+        {
+            await Task.WhenAll(systems.Select(each => each.System.DisposeAsync().AsTask()));
+            Directory.Delete(folder, recursive: true);
+        }
+    }
+
+    private static async Task<Figures> MeasureAsync(IDurableSystem system, DeliveryCount count)
+    {
+        count.Begin(Messages, Subscribers, InFlight);
+        var (began, cpu, next) = (Stopwatch.GetTimestamp(), CpuTime(), -1);
+        await Task.WhenAll(Enumerable.Range(0, Publishers).Select(async _ =>
+        {
+            while (Interlocked.Increment(ref next) is < Messages and var number && await count.RoomAsync(Patience))
+                await system.PublishAsync((byte[])Payload.Create(number));
+        }));
+        return await count.AllAsync(Patience)
+            ? new Figures(Messages / Stopwatch.GetElapsedTime(began).TotalSeconds, (CpuTime() - cpu).TotalMicroseconds / Messages)
+            : throw new TimeoutException("Some messages were lost.");
+
+        TimeSpan CpuTime() => Environment.CpuUsage.TotalTime + system.OtherCpuTime;
+    }
+
+    private static void Print((string Name, List<Figures> Rounds)[] systems)
+    {
+        Console.WriteLine($"""
+            {Publishers} publishers on one node, {Subscribers} subscribers that confirm each message. Medians of {Rounds} rounds, {Environment.ProcessorCount} cores.
+
+            | | files | sync | messages a second | µs of CPU time a message | ÷ no file | lowest to highest |
+            | --- | --: | --- | --: | --: | --: | --: |
+            """);
+        foreach (var (name, rounds) in systems)
+        {
+            var cpu = new Ratio(name, MoreIsBetter: false, [.. systems[0].Rounds.Zip(rounds, (without, with) => (without.Cpu, with.Cpu))]);
+            Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
+                $"| {name} | {Ratio.MedianOf(rounds.Select(each => each.PerSecond)):#,0} | {cpu.Ours:0.0} | {cpu.Median:0.00} | {cpu.Each.Min():0.00} to {cpu.Each.Max():0.00} |"));
+        }
+    }
+
+    private sealed record Figures(double PerSecond, double Cpu);
+}
+
+/// <summary>A system whose subscribers go on where they were.</summary>
+internal interface IDurableSystem : IAsyncDisposable
+{
+    /// <summary>The CPU time that it has used outside this process.</summary>
+    TimeSpan OtherCpuTime { get; }
+
+    /// <summary>Ends when the system has accepted the message.</summary>
+    Task PublishAsync(byte[] message);
+}
