@@ -20,7 +20,10 @@ internal sealed class LogBacklog(Action wakePublisher)
     /// <summary>Whether the messages of other peers have to be dropped.</summary>
     public bool IsFull => Interlocked.Read(ref _bytes) > MaxBytes;
 
-    private bool HasRoom => Volatile.Read(ref _publishers) < MaxPublishers && Interlocked.Read(ref _bytes) < MaxBytes / 2;
+    /// <summary>The number of own messages whose callers wait for disks.</summary>
+    public int Publishers => Volatile.Read(ref _publishers);
+
+    private bool HasRoom => Publishers < MaxPublishers && Interlocked.Read(ref _bytes) < MaxBytes / 2;
 
     /// <summary>Whether the peer may publish another message. If not, it is woken when it may.</summary>
     public bool MayPublish()

@@ -22,6 +22,7 @@ internal sealed class PeerLog(LogHost host, MessageMemory memory)
     private readonly List<(Publication Publication, EnvelopeBody Message)> _published = [];
     private LogFeed? _feed;
     private LinkBook _links = null!;
+    private Instant _packLeftAt;
 
     public LogHost Host => host;
 
@@ -113,6 +114,9 @@ internal sealed class PeerLog(LogHost host, MessageMemory memory)
 
     private void Tell(LogNews news, int sentTo)
     {
+        if (host.HasFile && memory.Unsent is { } pack && pack.LastLeftAt != _packLeftAt)
+            (pack.CommitGroup, _packLeftAt) = (host.Backlog.Publishers, pack.LastLeftAt);
+
         var bytes = news.Envelopes.Sum(static each => (long)each.Entry.Bytes.Length);
         host.Backlog.Add(bytes);
         host.Actor.Tell(new LogActor.Turned(_published.ConvertAll<DiskWait>(each => WaitOf(each.Publication, each.Message, sentTo)), news, bytes));

@@ -10,8 +10,7 @@ internal static class LogRun
     public const int Subscribers = 3;
 
     private const int Publishers = 64;
-    private const int Messages = 50_000;
-    private const int InFlight = 1024;
+    private const int Messages = 32_000;
     private const int WarmUpRounds = 2;
     private const int Rounds = 5;
     private static readonly Payload Payload = Payload.Bytes(256);
@@ -20,21 +19,22 @@ internal static class LogRun
     public static async Task<int> RunAsync(string? natsServer)
     {
         var (folder, count) = (Directory.CreateTempSubdirectory("hypertoken-log").FullName, new DeliveryCount());
-        var systems = new List<(string Name, IDurableSystem System, List<Figures> Rounds)>();
+        var systems = new List<(string Name, IDurableSystem System)>();
         try
         {
             foreach (var (files, sync) in ((int, bool)[])[(0, false), (1, true), (3, true), (1, false), (3, false)])
-                systems.Add(($"HyperToken | {files} | {(sync ? "on" : "off")}", await LogCluster.StartAsync(folder, files, sync, count), []));
+                systems.Add(($"HyperToken | {files} | {(sync ? "on" : "off")}", await LogCluster.StartAsync(folder, files, sync, count)));
             foreach (var servers in natsServer is null ? [] : (int[])[1, 3])
-                systems.Add(($"JetStream | {servers} | off", await JetStream.StartAsync(natsServer!, folder, servers, count), []));
+                systems.Add(($"JetStream | {servers} | off", await JetStream.StartAsync(natsServer!, folder, servers, count)));
 
-            for (var round = 0; round < WarmUpRounds + Rounds; round++)
-            {
-                foreach (var (_, system, rounds) in systems)
-                    rounds.Add(await MeasureAsync(system, count));
-            }
+            Console.WriteLine($"""
+                {Publishers} publishers on one node, {Subscribers} subscribers that confirm each message. Medians of {Rounds} rounds, {Environment.ProcessorCount} cores.
 
-            Print([.. systems.Select(each => (each.Name, each.Rounds[WarmUpRounds..]))]);
+                | in flight | | files | sync | messages a second | µs of CPU time a message | ÷ no file | lowest to highest |
+                | --: | --- | --: | --- | --: | --: | --: | --: |
+                """);
+            await CompareAsync(systems, count, inFlight: 1024);
+            await CompareAsync(systems, count, inFlight: Publishers);
             return 0;
         }
         finally
@@ -44,9 +44,9 @@ internal static class LogRun
         }
     }
 
-    private static async Task<Figures> MeasureAsync(IDurableSystem system, DeliveryCount count)
+    private static async Task<Figures> MeasureAsync(IDurableSystem system, DeliveryCount count, int inFlight)
     {
-        count.Begin(Messages, Subscribers, InFlight);
+        count.Begin(Messages, Subscribers, inFlight);
         var (began, cpu, next) = (Stopwatch.GetTimestamp(), CpuTime(), -1);
         await Task.WhenAll(Enumerable.Range(0, Publishers).Select(async _ =>
         {
@@ -60,19 +60,19 @@ internal static class LogRun
         TimeSpan CpuTime() => Environment.CpuUsage.TotalTime + system.OtherCpuTime;
     }
 
-    private static void Print((string Name, List<Figures> Rounds)[] systems)
+    /// <summary>A message is in flight until every subscriber has it. Without a file, nothing else makes its publisher wait.</summary>
+    private static async Task CompareAsync(List<(string Name, IDurableSystem System)> systems, DeliveryCount count, int inFlight)
     {
-        Console.WriteLine($"""
-            {Publishers} publishers on one node, {Subscribers} subscribers that confirm each message. Medians of {Rounds} rounds, {Environment.ProcessorCount} cores.
+        var results = systems.ConvertAll(_ => new List<Figures>());
+        for (var turn = 0; turn < (WarmUpRounds + Rounds) * systems.Count; turn++)
+            results[turn % systems.Count].Add(await MeasureAsync(systems[turn % systems.Count].System, count, inFlight));
 
-            | | files | sync | messages a second | µs of CPU time a message | ÷ no file | lowest to highest |
-            | --- | --: | --- | --: | --: | --: | --: |
-            """);
-        foreach (var (name, rounds) in systems)
+        results.ForEach(rounds => rounds.RemoveRange(0, WarmUpRounds));
+        foreach (var ((name, _), rounds) in systems.Zip(results))
         {
-            var cpu = new Ratio(name, MoreIsBetter: false, [.. systems[0].Rounds.Zip(rounds, (without, with) => (without.Cpu, with.Cpu))]);
+            var cpu = new Ratio(name, MoreIsBetter: false, [.. results[0].Zip(rounds, (without, with) => (without.Cpu, with.Cpu))]);
             Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-                $"| {name} | {Ratio.MedianOf(rounds.Select(each => each.PerSecond)):#,0} | {cpu.Ours:0.0} | {cpu.Median:0.00} | {cpu.Each.Min():0.00} to {cpu.Each.Max():0.00} |"));
+                $"| {inFlight} | {name} | {Ratio.MedianOf(rounds.Select(each => each.PerSecond)):#,0} | {cpu.Ours:0.0} | {cpu.Median:0.00} | {cpu.Each.Min():0.00} to {cpu.Each.Max():0.00} |"));
         }
     }
 

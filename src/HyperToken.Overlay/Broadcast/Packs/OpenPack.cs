@@ -14,15 +14,22 @@ internal sealed class OpenPack
 
     private readonly List<EnvelopeBody> _messages = [];
     private int _bytes;
-    private Instant _lastLeftAt;
     private Instant _pacedUntil;
 
     public IReadOnlyList<EnvelopeBody> Messages => _messages;
 
     public int Count => _messages.Count;
 
+    public Instant LastLeftAt { get; private set; }
+
     /// <summary>Whether a receiver that follows <see cref="AckPolicy"/> acknowledges the last envelope at once.</summary>
-    public bool IsPaced => _lastLeftAt < _pacedUntil;
+    public bool IsPaced => LastLeftAt < _pacedUntil;
+
+    /// <summary>
+    /// How many callers waited for the log file when the last pack left. A commit wakes them together, so the pack waits for that many
+    /// messages instead of an acknowledgement, and they share the next commit too.
+    /// </summary>
+    public int CommitGroup { get; set; }
 
     /// <summary>Adds the next message. Returns false if the pack has to leave first.</summary>
     public bool TryAdd(EnvelopeBody message)
@@ -50,8 +57,9 @@ internal sealed class OpenPack
         if (Count == 0 || isWindowFull)
             return Instant.Never;
 
-        var wait = awaitsAck ? MaxWait + (lateness < MaxExtraWait ? lateness : MaxExtraWait) : TimeSpan.Zero;
-        return _lastLeftAt + (wait > linger ? wait : linger);
+        var expectsMore = CommitGroup > 0 ? Count < CommitGroup : awaitsAck;
+        var wait = expectsMore ? MaxWait + (lateness < MaxExtraWait ? lateness : MaxExtraWait) : TimeSpan.Zero;
+        return LastLeftAt + (wait > linger ? wait : linger);
     }
 
     /// <summary>Returns the messages, and begins the next pack.</summary>
@@ -59,7 +67,7 @@ internal sealed class OpenPack
     {
         var messages = _messages.ToArray();
         _messages.Clear();
-        (_bytes, _lastLeftAt) = (0, now);
+        (_bytes, LastLeftAt) = (0, now);
         if (messages.Length > 1)
             _pacedUntil = now + AckPolicy.PacedFor;
 
