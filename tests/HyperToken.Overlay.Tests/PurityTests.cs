@@ -35,6 +35,7 @@ public sealed class PurityTests
         "System.Diagnostics.DebuggerNonUserCodeAttribute",
         "System.Diagnostics.DebuggerBrowsableState",
         "System.Diagnostics.DebuggerDisplayAttribute",
+        "System.Diagnostics.DebuggerHiddenAttribute",
 
         // Iterators and records check which thread calls them. Nothing waits.
         "System.Environment.get_CurrentManagedThreadId",
@@ -102,8 +103,9 @@ public sealed class PurityTests
     [InlineData("System.Diagnostics.CodeAnalysis.NotNullWhenAttribute")]
     public void The_check_should_let_the_harmless_pass(string name) => Assert.False(IsForbidden(name));
 
+    /// <summary>The type of an allowed member may be named. Its other members stay forbidden.</summary>
     private static bool IsForbidden(string name) =>
-        !Allowed.Any(allowed => $"{name}.".StartsWith(allowed + ".", StringComparison.Ordinal))
+        !Allowed.Any(allowed => $"{name}.".StartsWith(allowed + ".", StringComparison.Ordinal) || allowed.StartsWith(name + ".", StringComparison.Ordinal))
         && ForbiddenNamespaces.Concat(ForbiddenMembers).Any(part => $"{name}.".StartsWith(part + ".", StringComparison.Ordinal));
 
     private static (MetadataReader Metadata, PEReader File) Open()

@@ -74,6 +74,8 @@ public sealed class FrameCodecTests
                 Assert.Null(registered.Rival);
             else if (frame is AnnounceFrame announce)
                 Assert.Equal(0, announce.Supernodes);
+            else if (frame is LogFrame log)
+                Assert.Null(log.Message.ListHeads);
             else if (frame is not null)
                 Assert.False(EnvelopeOf(frame).TryOpen(out _));
         }

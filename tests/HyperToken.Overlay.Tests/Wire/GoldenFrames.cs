@@ -130,6 +130,9 @@ internal static class GoldenFrames
             new ClaimDigestFrame([(A, new ClaimTag(0x0102030405060708, 0x090a0b0c0d0e0f10)), (B, ClaimTag.Conflict)]),
             "0123000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f0102030405060708090a0b0c0d0e0f10202122232425"
             + "262728292a2b2c2d2e2f303132333435363738393a3b3c3d3e3f00000000000000000000000000000000"),
+        [FrameKind.Log] = (
+            new LogFrame(new() { Request = 300, ListHeads = new() { After = 7, HasFile = true, Node = "a" } }),
+            "012408ac021207080710011a0161"),
     };
 
     public static TheoryData<FrameKind> Kinds => [.. All.Keys];

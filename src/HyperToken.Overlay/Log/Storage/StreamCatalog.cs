@@ -17,9 +17,9 @@ internal sealed class StreamCatalog(LogContext context)
     private ulong _version = (ulong)context.Now.Micros;
     private Instant _forgottenUntil;
 
-    public event Action<LogStream>? Changed;
+    public Action<LogStream>? Changed { get; set; }
 
-    public event Action<LogStream>? Forgotten;
+    public Action<LogStream>? Forgotten { get; set; }
 
     public IReadOnlyCollection<LogStream> All => _streams.Values;
 
