@@ -53,7 +53,7 @@ internal sealed class LogComponent
         Partners = new LogPartners(context);
         Copies = new DiskCopies(context, _catalog, _file, Partners, _requests);
         _heads = new HeadExchange(context, _catalog, Partners, _requests, hasFile: store is not null);
-        _sender = new PageSender(context, _catalog, _local, _requests);
+        _sender = new PageSender(context, _catalog, _local, Partners, _requests);
         _fetcher = new PageFetcher(context, _local, Partners, _requests, _signatures);
         _keepers = new CursorKeepers(context, _file, Partners, _requests);
         _catalog.Changed += stream => _readers.ForEach(reader => reader.Follow(stream));
@@ -189,7 +189,7 @@ internal sealed class LogComponent
 
     private LogReader NewReader(ReaderStart start, Action<LogGap> onGap)
     {
-        var reader = new LogReader(_context, _local, _fetcher, _chunks, start, onGap);
+        var reader = new LogReader(_context, _local, Partners, _fetcher, _chunks, start, onGap);
         foreach (var stream in _catalog.All)
             reader.Follow(stream);
 
@@ -238,6 +238,9 @@ internal sealed class LogComponent
         {
             if (_file is not { Failure: null } || _filler!.Peek() is not var (track, entry))
                 return false;
+
+            if (entry.First <= track.Stream.LastDropped)
+                _file.Append(track.Stream, entry);
 
             track.MarkRead(track.Stream.Filled = entry.Last);
             _file.Save(track.Stream);

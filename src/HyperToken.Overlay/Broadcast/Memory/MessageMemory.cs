@@ -196,6 +196,7 @@ public sealed class MessageMemory
     /// <summary>Keeps new messages of this peer. Their stream gets a place even if those of others have taken all.</summary>
     internal HeldMessage HoldOwn(Envelope envelope, ReadOnlySpan<EnvelopeBody> messages, Instant now)
     {
+        _streams.Own = messages[0].Chunk is null ? envelope.Stream : StreamId.Of(messages[0].Origin, Chunk.OtherStream(messages[0].Incarnation));
         if (TryHold(envelope, messages, now, out var held) == MemoryVerdict.NoRoom)
         {
             _streams.AddBeyond(envelope.Stream);

@@ -32,6 +32,9 @@ internal sealed class StreamTable
     /// <summary>The number of gaps over all streams. Callers that change a record must update it.</summary>
     public int Gaps { get; set; }
 
+    /// <summary>The peer's own stream. It is never removed, so a log that starts later can say which of its messages are old.</summary>
+    public StreamId Own { get; set; }
+
     public ref StreamRecord this[int place] => ref _records[place];
 
     /// <summary>Returns the position of a stream, or -1.</summary>
@@ -84,7 +87,7 @@ internal sealed class StreamTable
         var kept = 0;
         for (var place = 0; place < Count; place++)
         {
-            if (now - _records[place].HeardAt < _retention)
+            if (now - _records[place].HeardAt < _retention || _records[place].Id == Own)
                 _records[kept++] = _records[place];
             else
                 Gaps -= _records[place].Received.GapCount;

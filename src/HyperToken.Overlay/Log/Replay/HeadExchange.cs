@@ -31,7 +31,7 @@ internal sealed class HeadExchange(LogContext context, StreamCatalog catalog, Lo
     public void OnListHeads(LogPeer from, LogMessage request)
     {
         var asked = request.ListHeads;
-        SetHasFile(from, asked.HasFile);
+        SetHasFile(from, asked.HasFile && partners.Trusts(from));
         var changed = catalog.All.Where(stream => stream.Version > asked.After && stream.Last > 0).OrderBy(stream => stream.Version).Take(LogFrame.MaxItems).ToArray();
         var files = partners.Known.Where(peer => peer is { HasFile: true, IsSilent: false } && peer != from && partners.Trusts(peer)).Take(LogFrame.MaxFiles);
         var list = new HeadList
@@ -92,6 +92,7 @@ internal sealed class HeadExchange(LogContext context, StreamCatalog catalog, Lo
         Stream = stream.Id.ToBytes(),
         Publisher = ByteString.CopyFrom(stream.Publisher?.ToByteArray() ?? []),
         Last = stream.Last,
+        IsSigned = stream.NeedsSignatures,
         FirstAge = context.AgeOf(stream.FirstAt),
         LastAge = context.AgeOf(stream.LastAt),
         RememberFor = (ulong)Math.Max(0, stream.ForgetAt.Micros - context.Now.Micros),
@@ -108,6 +109,7 @@ internal sealed class HeadExchange(LogContext context, StreamCatalog catalog, Lo
 
         var stream = catalog.Get(head.Stream.ToStream());
         stream.Publisher ??= head.Publisher.IsEmpty ? null : new PeerId(head.Publisher.Span);
+        stream.IsSaidToBeSigned |= head.IsSigned;
         stream.FirstAt = Instant.Min(stream.FirstAt, context.TimeOf(head.FirstAge));
         catalog.Extend(stream, new DatedNumber(head.Last, context.TimeOf(head.LastAge)), forgetAt);
     }

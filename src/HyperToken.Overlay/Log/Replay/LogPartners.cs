@@ -36,13 +36,22 @@ internal sealed class LogPartners(LogContext context)
     /// <summary>Whether a member that should be a partner has no link.</summary>
     public bool LacksMembers => _unlinked.Length > 0;
 
+    /// <summary>Whether the cluster has no other member with a log.</summary>
+    public bool IsLastMember => _members is not null && !LacksMembers && !All.Any(peer => peer is { Node: not null, IsLinked: true });
+
     /// <summary>Whether the partners are known, and each has listed its streams or had its time to.</summary>
     public bool IsSurveyed => !IsStale
         && (context.IsMember ? _members is not null : _directory is not null)
         && _unlinked.All(member => context.Now - member.WantedSince > LogRequests.Timeout)
         && All.All(peer => peer.IsSurveyed || peer.SilentSince + LogRequests.Timeout < context.Now);
 
+    /// <summary>The members that rank first are the directory.</summary>
+    public static PeerId DirectoryRankOf(string node) => HashOf(node);
+
     public LogPeer? Find(PeerId id) => _peers.GetValueOrDefault(id);
+
+    /// <summary>Whether a peer is a new partner that is about to list its streams.</summary>
+    public bool AwaitsHeadsOf(PeerId id) => Find(id) is { IsSurveyed: false, IsSilent: false } peer && All.Contains(peer);
 
     /// <summary>Whether this log may ask a peer, and believe it.</summary>
     public bool Trusts(LogPeer peer) => peer.KnowsLog && (!context.IsMember || !peer.IsLinked || peer.Node is not null);
@@ -72,7 +81,7 @@ internal sealed class LogPartners(LogContext context)
     {
         // Rendezvous hashing: each life of this node finds the same members first.
         var known = (_members ?? []).ToDictionary(member => member.Node);
-        var members = nodes.Distinct().Select(node => known.GetValueOrDefault(node) ?? new Member(node, HashOf($"{context.Settings.NodeName}\n{node}"), HashOf(node)));
+        var members = nodes.Distinct().Select(node => known.GetValueOrDefault(node) ?? new Member(node, HashOf($"{context.Settings.NodeName}\n{node}"), DirectoryRankOf(node)));
         (_members, IsStale) = ([.. members.OrderBy(member => member.Rank)], true);
     }
 

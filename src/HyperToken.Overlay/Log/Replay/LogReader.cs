@@ -6,7 +6,8 @@ namespace HyperToken.Overlay.Log;
 /// Walks through all streams, each in order and the oldest entry first. At a hole it has the missing messages fetched, and reports a
 /// gap if nobody has them. Each named subscription has a reader, and so has the file, which fills its own holes that way.
 /// </summary>
-internal sealed class LogReader(LogContext context, LocalLog local, PageFetcher fetcher, ChunkCollector chunks, ReaderStart start, Action<LogGap> onGap)
+internal sealed class LogReader(
+    LogContext context, LocalLog local, LogPartners partners, PageFetcher fetcher, ChunkCollector chunks, ReaderStart start, Action<LogGap> onGap)
 {
     private const int ReadAheadBytes = 64 << 10;
 
@@ -16,6 +17,7 @@ internal sealed class LogReader(LogContext context, LocalLog local, PageFetcher 
 
     private readonly Dictionary<LogStream, Track> _tracks = [];
     private readonly HashSet<Track> _behind = [];
+    private Instant _stuckSince = Instant.Never;
 
     public IReadOnlyCollection<Track> Tracks => _tracks.Values;
 
@@ -56,7 +58,7 @@ internal sealed class LogReader(LogContext context, LocalLog local, PageFetcher 
             var firstEnd = FirstEnd();
             foreach (var track in _behind)
             {
-                if (track.Stream.FirstAt <= firstEnd && NextOf(track) is { } entry && !(oldest?.Entry.At <= entry.At))
+                if ((track.Position.Read > 0 || MayBegin(track.Stream, firstEnd)) && NextOf(track) is { } entry && !(oldest?.Entry.At <= entry.At))
                     oldest = (track, entry);
             }
         }
@@ -77,19 +79,24 @@ internal sealed class LogReader(LogContext context, LocalLog local, PageFetcher 
 
     /// <summary>
     /// Returns the earliest time at which an unread stream ends. Streams that began later wait for it: they may be the next life of the
-    /// same publisher, under another key. A hole that nobody can be asked about holds them up only for a while.
+    /// same publisher, under another key. Holes hold them up only for a while, because a liar can invent one after the other.
     /// </summary>
     private Instant FirstEnd()
     {
-        var first = Instant.Never;
+        Track? first = null;
         foreach (var track in _behind)
         {
-            if (!(track.StuckSince + (2 * context.Settings.GapTimeout) < context.Now))
-                first = Instant.Min(first, track.Stream.LastAt);
+            if (!(first?.Stream.LastAt <= track.Stream.LastAt))
+                first = track;
         }
 
-        return first;
+        _stuckSince = first is null || NextOf(first) is not null ? Instant.Never : Instant.Min(_stuckSince, context.Now);
+        return first is null || _stuckSince + (2 * context.Settings.GapTimeout) < context.Now ? Instant.Never : first.Stream.LastAt;
     }
+
+    /// <summary>A publisher that has just restarted lists its streams first, because its file may hold the unsent end of its last life.</summary>
+    private bool MayBegin(LogStream stream, Instant firstEnd) =>
+        stream.FirstAt <= firstEnd && !(stream.Publisher is { } publisher && partners.AwaitsHeadsOf(publisher));
 
     private LogEntry? NextOf(Track track)
     {
@@ -98,7 +105,7 @@ internal sealed class LogReader(LogContext context, LocalLog local, PageFetcher 
             var entry = ReadAhead(track);
             if (entry?.First <= track.Next)
             {
-                (track.Hole, track.StuckSince, track.NextAt) = (null, Instant.Never, entry.At);
+                (track.Hole, track.NextAt) = (null, entry.At);
                 return entry;
             }
 
@@ -121,8 +128,13 @@ internal sealed class LogReader(LogContext context, LocalLog local, PageFetcher 
 
         track.Searched = (track.Next, stream.Additions, stream.Version);
         track.Ahead.Clear();
+        var failures = context.Counters.FileFailures;
         if (track.IsBehind)
             local.Read(stream, track.Next, ReadAheadBytes / _behind.Count).ForEach(track.Ahead.Enqueue);
+
+        // A file that fails gets the whole gap timeout to recover, however old the messages are.
+        if (context.Counters.FileFailures > failures && track.Hole is null)
+            track.Known = new DatedNumber(stream.Last, context.Now);
 
         return track.Ahead.TryPeek(out entry) ? entry : null;
     }
@@ -131,10 +143,12 @@ internal sealed class LogReader(LogContext context, LocalLog local, PageFetcher 
     private bool TryPass(Track track, ulong last)
     {
         var hole = track.Hole?.First == track.Next ? track.Hole : OpenHole(track);
-        hole.Last = last;
+
+        // A hole does not grow while peers are asked, or a gap would name messages that nobody was asked for.
+        hole.Last = Math.Min(hole.Last, last);
         if (hole.TooOld > 0)
         {
-            track.Seek(track.Position with { Skipped = hole.TooOld });
+            track.Seek(track.Position with { Skipped = Math.Min(hole.TooOld, last) });
             return true;
         }
 
@@ -143,12 +157,17 @@ internal sealed class LogReader(LogContext context, LocalLog local, PageFetcher 
 
         if (IsGap(track, hole))
         {
-            Skip(track, last);
+            Skip(track, hole.Last);
             return true;
         }
 
-        hole.Lacking.Clear();
-        hole.AskAt = context.Now + AskAgainAfter;
+        // Time without anybody to ask does not count: after a cut, the first peer to come back may not be the one with the messages.
+        if (!IsAnswered(hole))
+            track.Known = track.Known with { At = context.Now };
+
+        // The file is searched again too, because a read may have failed.
+        track.Searched = default;
+        OpenHole(track).AskAt = context.Now + AskAgainAfter;
         return false;
     }
 
@@ -158,7 +177,6 @@ internal sealed class LogReader(LogContext context, LocalLog local, PageFetcher 
         if (track.Next > track.Known.Number)
             track.Known = new DatedNumber(track.Stream.Last, track.Stream.GrewAt);
 
-        track.StuckSince = context.Now;
         return track.Hole = new Hole(track.Stream, track.Next, track.Position.Read == 0 ? start.Since : Instant.Zero, track.Known.At) { AskAt = track.Known.At + Grace };
     }
 
@@ -166,12 +184,23 @@ internal sealed class LogReader(LogContext context, LocalLog local, PageFetcher 
     private bool IsGap(Track track, Hole hole)
     {
         var isOverdue = context.Now - hole.KnownSince >= context.Settings.GapTimeout;
-        var wasHere = hole.Last <= Math.Max(hole.Stream.Evicted.Number, hole.Stream.Filled);
-        return IsHistory(track) || hole.Last == hole.Stream.Evicted.Number || (isOverdue && (wasHere || hole.Lacking.Count > 0));
+
+        // Waiting for messages that have expired everywhere would only let the next ones expire too.
+        var hasExpired = hole.Last <= Math.Max(hole.Expired, local.HasFile ? 0 : hole.Stream.Evicted.Number);
+        return IsAnswered(hole) && (isOverdue || (!hole.AwaitsFile && (hasExpired || IsHistory(track))));
     }
 
-    /// <summary>Whether a reader that starts in the past has yet to find the oldest kept message of a stream.</summary>
-    private bool IsHistory(Track track) => track.Position.Read == 0 && start.Since < start.CreatedAt && track.Stream.FirstAt < start.CreatedAt;
+    /// <summary>Whether there is more reason to give a hole up than that this peer reaches nobody.</summary>
+    private bool IsAnswered(Hole hole) =>
+        hole.Lacking.Count > 0 || partners.IsLastMember || hole.Last <= Math.Max(hole.Stream.Evicted.Number, hole.Stream.Filled);
+
+    /// <summary>
+    /// Whether a reader that starts in the past has yet to find the oldest kept message of a stream. In a stream that goes on, only the
+    /// first hole of a young reader is history: any other may hold messages from after the reader's creation.
+    /// </summary>
+    private bool IsHistory(Track track) =>
+        track.Position.Read == 0 && start.Since < start.CreatedAt && track.Stream.FirstAt < start.CreatedAt
+        && (track.Stream.LastAt < start.CreatedAt || (track.Next == 1 && context.Now - start.CreatedAt < context.Peer.Broadcast.Repair.Window));
 }
 
 /// <summary>Where a reader begins in streams that it has not read yet.</summary>
@@ -211,8 +240,6 @@ internal sealed class Track(LogStream stream)
 
     public Hole? Hole { get; set; }
 
-    public Instant StuckSince { get; set; } = Instant.Never;
-
     /// <summary>A head of the stream, and when the log learned of it.</summary>
     public DatedNumber Known { get; set; }
 
@@ -228,7 +255,7 @@ internal sealed class Track(LogStream stream)
 
     public void Seek(Position position)
     {
-        (Position, Hole, Searched, StuckSince) = (position, null, default, Instant.Never);
+        (Position, Hole, Searched) = (position, null, default);
         Ahead.Clear();
     }
 }

@@ -67,6 +67,7 @@ internal sealed class PageFetcher(LogContext context, LocalLog local, LogPartner
 
     private void OnPage(LogPeer from, Hole hole, Page page, ArrayBufferWriter<byte>? begun)
     {
+        (hole.Expired, hole.AwaitsFile) = (Math.Max(hole.Expired, page.Expired), hole.AwaitsFile || page.AwaitsFile);
         if (page.LeftOut >= hole.First && context.TimeOf(page.LeftOutAge) < hole.Since)
         {
             hole.TooOld = page.LeftOut;
@@ -76,7 +77,8 @@ internal sealed class PageFetcher(LogContext context, LocalLog local, LogPartner
         if (page.Entries is [var part] && (page.Rest > 0 || begun is not null))
         {
             (begun ??= new ArrayBufferWriter<byte>()).Write(part.Content.Span);
-            if (page.Rest > 0 && begun.WrittenCount + page.Rest <= (2L * context.Peer.Broadcast.MaxPayloadBytes) + context.PageBytes)
+            var fits = begun.WrittenCount + page.Rest <= (2L * context.Peer.Broadcast.MaxPayloadBytes) + context.PageBytes;
+            if (page.Rest > 0 && fits && part.Content.Length >= PageSender.MinBytes)
             {
                 Ask(from, hole, begun);
                 return;
@@ -113,7 +115,7 @@ internal sealed class PageFetcher(LogContext context, LocalLog local, LogPartner
         return isGenuine ? entry with { First = messages[0].Sequence, Last = messages[^1].Sequence } : null;
 
         bool IsGenuine(Broadcast.Envelope envelope, EnvelopeBody[] content) =>
-            (content[0].Proof is not null || stream.IsSigned != true) && signatures.Check(from.Contact, envelope, content) == SignatureVerdict.Accepted;
+            (content[0].Proof is not null || !stream.NeedsSignatures) && signatures.Check(from.Contact, envelope, content) == SignatureVerdict.Accepted;
     }
 }
 
@@ -124,7 +126,13 @@ internal sealed class PageFetcher(LogContext context, LocalLog local, LogPartner
 /// <param name="KnownSince">The time since which the reader has known that the first message exists.</param>
 internal sealed record Hole(LogStream Stream, ulong First, Instant Since, Instant KnownSince)
 {
-    public ulong Last { get; set; }
+    public ulong Last { get; set; } = ulong.MaxValue;
+
+    /// <summary>The last message that has left the memory of another peer.</summary>
+    public ulong Expired { get; set; }
+
+    /// <summary>Whether another peer knows of a file that may come back.</summary>
+    public bool AwaitsFile { get; set; }
 
     /// <summary>The last message that another peer knows to be from before <see cref="Since"/>.</summary>
     public ulong TooOld { get; set; }

@@ -4,10 +4,10 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Log;
 
 /// <summary>Answers the reads of other peers in turn, at a rate that leaves room for broadcasts. Each peer has one read open at a time.</summary>
-internal sealed class PageSender(LogContext context, StreamCatalog catalog, LocalLog local, LogRequests requests)
+internal sealed class PageSender(LogContext context, StreamCatalog catalog, LocalLog local, LogPartners partners, LogRequests requests)
 {
-    /// <summary>An empty answer costs a search, so it counts as this many bytes.</summary>
-    private const int MinCost = 4 << 10;
+    /// <summary>The smallest size of a page. An empty answer costs a search, so it counts as much.</summary>
+    public const int MinBytes = 4 << 10;
 
     /// <summary>More than the bytes that a page needs around an entry.</summary>
     private const int EntryOverhead = 32;
@@ -32,9 +32,10 @@ internal sealed class PageSender(LogContext context, StreamCatalog catalog, Loca
                 continue;
 
             var page = catalog.Find(request.Read.Stream.ToStream()) is { } stream ? PageOf(stream, request.Read) : new Page();
+            page.AwaitsFile = partners.Known.Any(static each => each is { HasFile: true, IsSilent: true });
             var bytes = page.CalculateSize();
             context.Counters.BytesSent += bytes;
-            _freeAt = Instant.Max(_freeAt, context.Now + -Burst) + TimeSpan.FromSeconds((double)Math.Max(bytes, MinCost) / context.Settings.ReplayBytesPerSecond);
+            _freeAt = Instant.Max(_freeAt, context.Now + -Burst) + TimeSpan.FromSeconds((double)Math.Max(bytes, MinBytes) / context.Settings.ReplayBytesPerSecond);
             requests.Answer(peer, request, new LogMessage { Page = page });
         }
     }
@@ -45,8 +46,8 @@ internal sealed class PageSender(LogContext context, StreamCatalog catalog, Loca
         if (old.Number >= read.First)
             return new Page { LeftOut = old.Number, LeftOutAge = context.AgeOf(old.At) };
 
-        var page = new Page();
-        var room = (int)Math.Clamp(read.MaxBytes, MinCost, context.PageBytes);
+        var page = new Page { Expired = stream.Evicted.Number };
+        var room = (int)Math.Clamp(read.MaxBytes, MinBytes, context.PageBytes);
         foreach (var entry in local.Read(stream, read.First, room).TakeWhile(each => each.First <= read.Last))
         {
             if (page.Entries.Count > 0 && (read.Offset > 0 || entry.Bytes.Length > room))

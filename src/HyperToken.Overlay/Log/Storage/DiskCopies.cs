@@ -63,6 +63,12 @@ internal sealed class DiskCopies(LogContext context, StreamCatalog catalog, LogF
         requests.Answer(from, request, new LogMessage { OnDisk = found });
     });
 
+    /// <summary>A node that restarts brings the same file under a new key, so only linked peers count, and each address once.</summary>
+    private static int FilesOf(HashSet<LogPeer> holders) => holders
+        .Where(peer => peer.IsLinked)
+        .DistinctBy(peer => peer.Node ?? (peer.Contact is { IsSigned: true, IsDialable: true } ? peer.Contact.Address : peer.Contact.Id.ToString()))
+        .Count();
+
     private IEnumerable<ulong> OnDisk(LogStream stream, IEnumerable<ulong> numbers)
     {
         LogEntry? entry = null;
@@ -111,7 +117,7 @@ internal sealed class DiskCopies(LogContext context, StreamCatalog catalog, LogF
         });
     }
 
-    private bool HasEnough((DiskWait Wait, HashSet<LogPeer> Holders) message) => OwnCopies + message.Holders.Count >= message.Wait.Copies;
+    private bool HasEnough((DiskWait Wait, HashSet<LogPeer> Holders) message) => OwnCopies + FilesOf(message.Holders) >= message.Wait.Copies;
 
     private void Fail(Func<DiskWait, bool> fails, Func<DiskWait, int, Exception> cause)
     {
@@ -122,7 +128,7 @@ internal sealed class DiskCopies(LogContext context, StreamCatalog catalog, LogF
         }
 
         foreach (var (wait, holders) in _spreading.Where(each => fails(each.Wait)))
-            wait.End(cause(wait, OwnCopies + holders.Count));
+            wait.End(cause(wait, OwnCopies + FilesOf(holders)));
 
         _spreading.RemoveAll(each => fails(each.Wait));
     }

@@ -11,6 +11,8 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogFil
     private readonly Queue<(LogStream Stream, LogEntry Entry, Instant AddedAt)> _memory = [];
     private long _bytes;
 
+    public bool HasFile => file is not null;
+
     /// <summary>Adds an entry, and returns its stream.</summary>
     /// <param name="entry">The entry.</param>
     /// <param name="mayStore">False for one whose signature is wrong or unchecked.</param>
@@ -27,7 +29,7 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogFil
         _bytes += entry.Bytes.Length;
         catalog.Extend(stream, new DatedNumber(entry.Last, entry.At), entry.At + context.Settings.RememberFor);
         if (mayStore)
-            file?.Append(entry);
+            file?.Append(stream, entry);
 
         return stream;
     }

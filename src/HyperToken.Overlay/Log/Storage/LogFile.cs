@@ -55,10 +55,11 @@ internal sealed class LogFile
         return isRead;
     }
 
-    public void Append(LogEntry entry)
+    public void Append(LogStream stream, LogEntry entry)
     {
         if (Failure is not null && _bytes > _context.Peer.Broadcast.Repair.MaxBytes)
         {
+            stream.LastDropped = Math.Max(stream.LastDropped, entry.Last);
             _context.Counters.Dropped++;
             return;
         }

@@ -25,7 +25,7 @@ internal sealed class StreamCatalog(LogContext context)
 
     public LogStream? Find(StreamId id) => _streams.GetValueOrDefault(id);
 
-    /// <summary>Returns a stream. A new one may push out the oldest.</summary>
+    /// <summary>Returns a stream. A new one may push out the oldest, and unproven ones go first.</summary>
     public LogStream Get(StreamId id)
     {
         if (Find(id) is { } known)
@@ -35,7 +35,7 @@ internal sealed class StreamCatalog(LogContext context)
         {
             context.Counters.Dropped++;
             context.Output.Warn(nameof(MaxStreams), $"The log follows at most {MaxStreams} lives of publishers, and forgets the oldest with its messages.");
-            Forget(All.MinBy(stream => stream.ForgetAt)!);
+            Forget(All.MinBy(stream => (stream.IsProven, stream.ForgetAt))!);
         }
 
         return _streams[id] = new LogStream(id);
@@ -75,7 +75,8 @@ internal sealed class StreamCatalog(LogContext context)
     private void Forget(LogStream stream)
     {
         _streams.Remove(stream.Id);
-        _forgottenUntil = Instant.Max(_forgottenUntil, stream.ForgetAt + TimeSpan.FromMinutes(1));
+        var forgetAt = Instant.Min(stream.ForgetAt, context.Now + context.Settings.RememberFor);
+        _forgottenUntil = Instant.Max(_forgottenUntil, forgetAt + TimeSpan.FromMinutes(1));
         Forgotten?.Invoke(stream);
     }
 }
@@ -92,6 +93,11 @@ internal sealed class LogStream(StreamId id)
 
     /// <summary>Whether its messages are signed, or null before one has arrived.</summary>
     public bool? IsSigned { get; set; }
+
+    public bool IsSaidToBeSigned { get; set; }
+
+    /// <summary>Whether pages without signatures are refused. Until a message has arrived, the word of one partner is enough for that.</summary>
+    public bool NeedsSignatures => IsSigned ?? IsSaidToBeSigned;
 
     /// <summary>The highest number that this log has seen, or that another one has named.</summary>
     public ulong Last { get; set; }
@@ -113,6 +119,12 @@ internal sealed class LogStream(StreamId id)
 
     /// <summary>The number up to which the file has got all that anybody had.</summary>
     public ulong Filled { get; set; }
+
+    /// <summary>The last message that was dropped while the file failed.</summary>
+    public ulong LastDropped { get; set; }
+
+    /// <summary>Whether one of its messages has been here. Otherwise another peer may have invented it.</summary>
+    public bool IsProven => Additions > 0 || Filled > 0;
 
     public EntryIndex InMemory { get; } = new();
 

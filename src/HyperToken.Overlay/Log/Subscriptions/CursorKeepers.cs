@@ -15,6 +15,9 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, LogPartne
     /// <summary>The most cursors to hand over in one round. More could overflow a link.</summary>
     private const int MaxHandOvers = 8;
 
+    /// <summary>An own cursor that was not saved for this long may belong to a subscription that has ended.</summary>
+    private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(5);
+
     private readonly Dictionary<CursorKey, Kept> _kept = [];
     private long _bytes;
 
@@ -89,11 +92,17 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, LogPartne
         requests.Answer(from, request, new LogMessage { Kept = new KeptCursor { Cursor = found } });
     }
 
-    /// <summary>Passes on the cursors of nodes that are away, so that they outlast the restarts of their keepers.</summary>
+    /// <summary>
+    /// Passes on the cursors that nobody saves any more, so that they outlast the restarts of their keepers. They go to the directory,
+    /// because their owners ask that however large the cluster is.
+    /// </summary>
     public void HandOver()
     {
-        var orphans = _kept.Values.Where(kept => kept.From != context.Self.Id && partners.Find(kept.From) is not { IsSilent: false }).ToArray();
-        foreach (var peer in Current)
+        var orphans = _kept.Values.Where(IsOrphan).ToArray();
+        if (orphans.Length == 0)
+            return;
+
+        foreach (var peer in Members.Where(each => !each.IsSilent).OrderBy(each => LogPartners.DirectoryRankOf(each.Node!)).Take(Copies))
         {
             foreach (var kept in orphans.Where(each => each.HandedTo.Add(peer)).Take(MaxHandOvers))
                 requests.Ask(peer, new LogMessage { KeepCursor = kept.Cursor }, answer => kept.HandedTo.RemoveWhere(each => !each.IsLinked || (answer is null && each == peer)));
@@ -101,6 +110,9 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, LogPartne
     }
 
     private static CursorKey KeyOf(CursorName name) => new(name.Node, name.Topic, name.Name);
+
+    private bool IsOrphan(Kept kept) =>
+        kept.From == context.Self.Id ? context.Now - kept.At > IdleAfter : partners.Find(kept.From) is not { IsSilent: false };
 
     private bool TryOfferLocal(CursorSearch search)
     {

@@ -10,15 +10,18 @@ internal sealed class CursorWriter(LogContext context, CursorKeepers keepers, Cu
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>More saves than an earlier life can have made beyond the one that was found.</summary>
-    private const ulong VersionsPerLife = 1UL << 32;
+    /// <summary>Room for the saves of an earlier life beyond the one that was found, in case the clock was set back.</summary>
+    private const ulong VersionsPerLife = 1UL << 16;
 
     private Dictionary<Track, Lease> _leases = [];
-    private ulong _version = found.Version + VersionsPerLife;
+
+    // It begins at the time, so that this life also wins over one whose cursor it has not found.
+    private ulong _version = Math.Max(found.Version + VersionsPerLife, (ulong)context.Now.Micros);
     private (Cursor Cursor, LogPeer[] Keepers)? _saved;
+    private Cursor? _saving;
     private Instant _saveAt;
 
-    public bool IsSaving { get; private set; }
+    public bool IsSaving => _saving is not null;
 
     /// <summary>Whether the last save has ended, and has succeeded.</summary>
     public bool IsSaved => !IsSaving && _saved is not null;
@@ -38,6 +41,9 @@ internal sealed class CursorWriter(LogContext context, CursorKeepers keepers, Cu
         if (!HasFailed && !IsSaving)
             _saveAt = Instant.Zero;
     }
+
+    /// <summary>Has the next save begin at once, even if the last one has failed or still waits for a keeper.</summary>
+    public void Overtake() => (_saved, _saving, HasFailed, _saveAt) = (IsSaving ? null : _saved, null, false, Instant.Zero);
 
     /// <param name="wantsMore">Whether the subscription goes on delivering. Otherwise it gives back the unused part of its leases.</param>
     public void Advance(bool wantsMore)
@@ -62,8 +68,8 @@ internal sealed class CursorWriter(LogContext context, CursorKeepers keepers, Cu
         if (_saved is { } saved && saved.Cursor.Streams.Equals(cursor.Streams) && saved.Keepers.SequenceEqual(current))
             return;
 
-        IsSaving = true;
-        keepers.Save(cursor, isSaved => OnSaved(isSaved ? (cursor, Array.FindAll(current, keeper => !keeper.IsSilent)) : null));
+        _saving = cursor;
+        keepers.Save(cursor, isSaved => OnSaved(cursor, current, isSaved));
     }
 
     /// <summary>Returns how far the subscription may come in one or two seconds, at its own pace and at the publisher's.</summary>
@@ -74,9 +80,13 @@ internal sealed class CursorWriter(LogContext context, CursorKeepers keepers, Cu
         return Math.Min(Math.Min(byReader, byPublisher), long.MaxValue);
     }
 
-    private void OnSaved((Cursor, LogPeer[])? saved)
+    private void OnSaved(Cursor cursor, LogPeer[] asked, bool isSaved)
     {
-        (_saved, IsSaving, HasFailed) = (saved, false, saved is null);
+        if (!ReferenceEquals(cursor, _saving))
+            return;
+
+        _saved = isSaved ? (cursor, Array.FindAll(asked, keeper => !keeper.IsSilent)) : null;
+        (_saving, HasFailed) = (null, !isSaved);
         if (HasFailed)
             return;
 

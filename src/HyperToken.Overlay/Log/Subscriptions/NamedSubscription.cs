@@ -11,7 +11,7 @@ internal sealed class NamedSubscription(
     public static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(4.5);
 
     /// <summary>The part of it in which the subscriber may still confirm.</summary>
-    private static readonly TimeSpan DrainLimit = TimeSpan.FromSeconds(3);
+    public static readonly TimeSpan DrainLimit = TimeSpan.FromSeconds(3);
 
     private readonly CursorSearch _search = new(key);
     private readonly DeliveryWindow _window = new(context);
@@ -20,6 +20,7 @@ internal sealed class NamedSubscription(
     private (LogEntry Entry, EnvelopeBody[]? Messages)? _opened;
     private Instant _stoppedAt = Instant.Never;
     private bool _isAnnounced;
+    private bool _isDrained;
     private bool _hasMore;
     private long _gaps;
 
@@ -46,7 +47,7 @@ internal sealed class NamedSubscription(
     public void Attach(ILogSubscriber subscriber)
     {
         Detach();
-        (Subscriber, _stoppedAt, _isAnnounced) = (subscriber, Instant.Never, false);
+        (Subscriber, _stoppedAt, _isAnnounced, _isDrained) = (subscriber, Instant.Never, false, false);
         _window.RestartTimeout();
         Repeat(subscriber);
     }
@@ -101,7 +102,7 @@ internal sealed class NamedSubscription(
 
     private void Begin()
     {
-        var cursor = _search.Best ?? new Cursor { Name = _search.Name, Version = (ulong)context.Now.Micros, Since = start.Since.Micros, Created = start.CreatedAt.Micros };
+        var cursor = _search.Best ?? new Cursor { Name = _search.Name, Since = start.Since.Micros, Created = start.CreatedAt.Micros };
 
         // After the clock was set back, new messages would look older than the subscription.
         start = cursor.Saved > context.Now.Micros ? default : new ReaderStart(new Instant(cursor.Since), new Instant(cursor.Created));
@@ -203,9 +204,12 @@ internal sealed class NamedSubscription(
     private bool TryEnd()
     {
         var isDrained = Subscriber is null || !_window.Unconfirmed.Any() || context.Now >= _stoppedAt + DrainLimit;
-        if (isDrained)
+        if (isDrained && !_isDrained)
+            _cursor?.Overtake();
+        else if (isDrained)
             _cursor?.Hurry();
 
+        _isDrained = isDrained;
         _cursor?.Advance(wantsMore: false);
         return (isDrained && _cursor is { IsSaved: true } or { HasFailed: true }) || context.Now >= _stoppedAt + (_cursor is null ? DrainLimit / 3 : StopLimit);
     }
