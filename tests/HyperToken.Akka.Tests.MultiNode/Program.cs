@@ -1,4 +1,5 @@
 using HyperToken.MultiNode.Kit;
+using HyperToken.MultiNode.Service;
 
 namespace HyperToken.MultiNode;
 
@@ -9,6 +10,8 @@ internal static class Program
     {
         if (arguments is [NodeProcess.Flag, var name, var node] && SpecRunner.Find(name) is { } type && int.TryParse(node, out var index))
             return await ConductorClient.RunNodeAsync(type, index);
+        if (arguments is [ServiceProgram.Flag, var nodeName, var life, var settings])
+            return await ServiceProgram.RunAsync(nodeName, int.Parse(life), settings);
 
         var (runner, specs) = (new SpecRunner(), new HashSet<Type>());
         while (arguments.Length > 0)

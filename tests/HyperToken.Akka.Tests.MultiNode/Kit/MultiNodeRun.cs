@@ -22,7 +22,7 @@ internal sealed class MultiNodeRun : IAsyncDisposable
     {
         (_roles, _logs) = (RolesOf(spec), logs);
         _running = [.. Enumerable.Range(0, _roles.Count)];
-        _nodes = [.. _running.Select(node => new NodeProcess(spec, node, LogOf(node), line => _said.Writer.TryWrite((node, line))))];
+        _nodes = [.. _running.Select(node => new NodeProcess([NodeProcess.Flag, spec.Name, $"{node}"], LogOf(node), line => _said.Writer.TryWrite((node, line))))];
     }
 
     /// <summary>Runs a spec until all nodes have ended, or one has failed.</summary>

@@ -11,14 +11,13 @@ internal sealed class NodeProcess : IAsyncDisposable
     private readonly Process _process;
     private readonly TextWriter _log;
 
-    /// <param name="spec">The spec.</param>
-    /// <param name="index">Which of its nodes to run.</param>
+    /// <param name="arguments">The command line of this program that runs the node.</param>
     /// <param name="logPath">The file for the node's standard error.</param>
     /// <param name="receive">Gets each line of the node's standard output, and null at its end.</param>
-    public NodeProcess(Type spec, int index, string logPath, Action<string?> receive)
+    public NodeProcess(string[] arguments, string logPath, Action<string?> receive)
     {
         _log = TextWriter.Synchronized(new StreamWriter(logPath) { AutoFlush = true });
-        _process = Process.Start(new ProcessStartInfo("dotnet", [spec.Assembly.Location, Flag, spec.Name, $"{index}"])
+        _process = Process.Start(new ProcessStartInfo("dotnet", [typeof(NodeProcess).Assembly.Location, .. arguments])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
@@ -61,6 +60,15 @@ internal sealed class NodeProcess : IAsyncDisposable
     {
         await _process.WaitForExitAsync();
         return _process.ExitCode;
+    }
+
+    /// <summary>Sends a Unix signal, such as <c>STOP</c>.</summary>
+    public async Task SignalAsync(string signal)
+    {
+        Log($"== SIG{signal}");
+        using var kill = Process.Start("sh", ["-c", $"kill -s {signal} {_process.Id}"]);
+        await kill.WaitForExitAsync();
+        Assert.Equal(0, kill.ExitCode);
     }
 
     public Task KillAsync()

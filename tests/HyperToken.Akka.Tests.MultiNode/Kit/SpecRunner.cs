@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using HyperToken.MultiNode.Service;
+using HyperToken.MultiNode.Specs;
 
 namespace HyperToken.MultiNode.Kit;
 
@@ -7,7 +9,7 @@ internal sealed class SpecRunner
 {
     /// <summary>All specs of this project.</summary>
     public static IReadOnlyList<Type> Specs { get; } =
-        [.. typeof(SpecRunner).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(MultiNodeSpec)) && !type.IsAbstract).OrderBy(type => type.Name, StringComparer.Ordinal)];
+        [.. typeof(SpecRunner).Assembly.GetTypes().Where(IsSpec).OrderBy(type => type.Name, StringComparer.Ordinal)];
 
     /// <summary>The folder that gets <c>SPEC/NODE.log</c>.</summary>
     public string Logs { get; set; } = Path.Combine("TestResults", "specs");
@@ -18,16 +20,29 @@ internal sealed class SpecRunner
     public static Type? Find(string name) => Specs.FirstOrDefault(spec => spec.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
 
     /// <param name="specs">The specs to run.</param>
-    /// <param name="progress">Gets the result of each spec as it ends.</param>
+    /// <param name="progress">Gets the figures that specs print, and the result of each as it ends.</param>
     public async Task<IReadOnlyCollection<SpecResult>> RunAsync(IEnumerable<Type> specs, TextWriter progress)
     {
         var results = new ConcurrentQueue<SpecResult>();
-        await Parallel.ForEachAsync(specs, new ParallelOptions { MaxDegreeOfParallelism = Parallelism }, async (spec, _) =>
+
+        // This spec waits for Akka's default time-outs for minutes, so it runs beside the others and does not count.
+        var idle = specs.Where(spec => spec == typeof(NothingMissedSpec)).ToArray();
+        await Task.WhenAll(RunAllAsync(idle), RunAllAsync(specs.Except(idle)));
+        return results;
+
+        Task RunAllAsync(IEnumerable<Type> some) => Parallel.ForEachAsync(some, new ParallelOptions { MaxDegreeOfParallelism = Parallelism }, async (spec, _) =>
         {
-            var result = await MultiNodeRun.RunAsync(spec, Directory.CreateDirectory(Path.Combine(Logs, spec.Name)).FullName);
+            var result = await RunAsync(spec, progress);
             results.Enqueue(result);
             await progress.WriteLineAsync(result.ToString());
         });
-        return results;
+    }
+
+    private static bool IsSpec(Type type) => !type.IsAbstract && (type.IsSubclassOf(typeof(MultiNodeSpec)) || type.IsSubclassOf(typeof(ServiceSpec)));
+
+    private Task<SpecResult> RunAsync(Type spec, TextWriter progress)
+    {
+        var logs = Directory.CreateDirectory(Path.Combine(Logs, spec.Name)).FullName;
+        return spec.IsSubclassOf(typeof(ServiceSpec)) ? ((ServiceSpec)Activator.CreateInstance(spec, logs, progress)!).RunAsync() : MultiNodeRun.RunAsync(spec, logs);
     }
 }

@@ -1,0 +1,125 @@
+using System.Collections.Concurrent;
+using HyperToken.MultiNode.Kit;
+using HyperToken.Tests.Shared;
+
+namespace HyperToken.MultiNode.Service;
+
+/// <summary>Starts one <see cref="ServiceProgram"/> after the other at the same address, and adds up their reports.</summary>
+internal sealed class ServiceNode(string name, string logs)
+{
+    private readonly int _port = Ports.Free();
+    private readonly ConcurrentQueue<string?> _reports = [];
+    private NodeProcess? _process;
+
+    public string Name => name;
+
+    public string Address => $"akka.tcp://{ServiceProgram.SystemName}@127.0.0.1:{_port}";
+
+    public int Life { get; private set; }
+
+    /// <summary>Whether the process is a member, and its named subscription has begun.</summary>
+    public bool IsReady { get; private set; }
+
+    public bool HasEnded { get; private set; }
+
+    /// <summary>Whether the spec expects the process to end.</summary>
+    public bool MayEnd { get; set; }
+
+    /// <summary>The messages for which <c>PublishAsync</c> has succeeded.</summary>
+    public List<Number> Accepted { get; } = [];
+
+    /// <summary>The addresses that the process has seen downed.</summary>
+    public HashSet<string> Downed { get; } = [];
+
+    public List<string> Gaps { get; } = [];
+
+    public Hearing Named { get; } = new();
+
+    public Hearing Plain { get; } = new();
+
+    public Hearing PubSub { get; } = new();
+
+    public void Start(IEnumerable<ServiceNode> seedNodes, string settings)
+    {
+        ReadReports();
+        Downed.Clear();
+        (Life, IsReady, HasEnded, MayEnd) = (Life + 1, false, false, false);
+        var config = $"""
+            akka.actor.provider = cluster
+            akka.remote.dot-netty.tcp.hostname = 127.0.0.1
+            akka.remote.dot-netty.tcp.port = {_port}
+            akka.cluster.seed-nodes = [{string.Join(", ", seedNodes.Select(node => $"\"{node.Address}\""))}]
+
+            # On a busy machine a cold start takes longer than the defaults allow.
+            akka.actor.creation-timeout = 60 s
+            akka.logger-startup-timeout = 60 s
+            akka.remote.startup-timeout = 60 s
+            {settings}
+            """;
+        _process = new NodeProcess([ServiceProgram.Flag, name, $"{Life}", config], Path.Combine(logs, $"{name}-{Life}.log"), _reports.Enqueue);
+    }
+
+    /// <summary>Publishes the next numbers, without waiting for one before the next.</summary>
+    public void Publish(int count) => _process!.Send("publish", $"{count}");
+
+    /// <summary>Begins an orderly shutdown.</summary>
+    public void Stop()
+    {
+        MayEnd = true;
+        _process!.Send("stop", "");
+    }
+
+    /// <inheritdoc cref="NodeProcess.SignalAsync"/>
+    public Task SignalAsync(string signal) => _process!.SignalAsync(signal);
+
+    /// <summary>Kills the process if it still runs, and waits for its last reports.</summary>
+    public Task KillAsync()
+    {
+        (var process, _process, MayEnd) = (_process, null, true);
+        return process?.DisposeAsync().AsTask() ?? Task.CompletedTask;
+    }
+
+    /// <summary>Brings the properties up to date, and fails the spec at a fault.</summary>
+    public void ReadReports()
+    {
+        while (_reports.TryDequeue(out var line))
+            OnReport(line ?? "ended");
+
+        Assert.True(Named.Fault is null, $"{this} {Named.Fault}.");
+        Assert.True(MayEnd || !HasEnded, $"{this} has ended by itself.");
+    }
+
+    public override string ToString() => $"{name}-{Life}";
+
+    private void OnReport(string line)
+    {
+        var (kind, text) = MultiNodeRun.Split(line);
+        switch (kind)
+        {
+            case "ready":
+                IsReady = true;
+                break;
+            case "ended":
+                HasEnded = true;
+                break;
+            case "accepted":
+                Accepted.Add(Number.Parse(text));
+                break;
+            case "named" or "marked":
+                Named.Add(Number.Parse(text), isMarked: kind == "marked");
+                break;
+            case "plain" or "pubsub":
+                (kind == "plain" ? Plain : PubSub).Add(Number.Parse(text), isMarked: false);
+                break;
+            case "gap":
+                Gaps.Add(text);
+                break;
+            case "downed":
+                Downed.Add(text);
+                break;
+            default:
+                Assert.Fail($"{this} {line}");
+                break;
+        }
+    }
+}

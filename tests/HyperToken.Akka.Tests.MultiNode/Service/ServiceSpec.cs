@@ -1,0 +1,88 @@
+using System.Diagnostics;
+using HyperToken.MultiNode.Kit;
+using Xunit.Sdk;
+
+namespace HyperToken.MultiNode.Service;
+
+/// <summary>Operates a service of three nodes from outside. Unlike a <see cref="MultiNodeSpec"/>, it outlives their processes and can start new ones.</summary>
+/// <param name="logs">The folder for the logs of the nodes.</param>
+/// <param name="output">Gets the spec's figures.</param>
+internal abstract class ServiceSpec(string logs, TextWriter output)
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(20);
+
+    protected IReadOnlyList<ServiceNode> Nodes { get; } = [new("first", logs), new("second", logs), new("third", logs)];
+
+    public async Task<SpecResult> RunAsync()
+    {
+        var clock = Stopwatch.StartNew();
+        try
+        {
+            await OperateAsync();
+            return new SpecResult(GetType().Name, clock.Elapsed, Failure: null);
+        }
+        catch (XunitException failure)
+        {
+            return new SpecResult(GetType().Name, clock.Elapsed, $"{failure.Message}\nLogs: {logs}");
+        }
+        finally
+        {
+            await KillAllAsync();
+        }
+    }
+
+    protected abstract Task OperateAsync();
+
+    /// <summary>Is called again and again while the spec waits.</summary>
+    protected virtual void OnTick()
+    {
+    }
+
+    protected Task KillAllAsync() => Task.WhenAll(Nodes.Select(node => node.KillAsync()));
+
+    /// <summary>Starts a new cluster, and waits until all nodes are ready.</summary>
+    protected Task StartAllAsync(Func<ServiceNode, string> settingsOf)
+    {
+        foreach (var node in Nodes)
+            node.Start(seedNodes: [Nodes[0]], settingsOf(node));
+
+        return UntilAsync("all nodes are ready", () => Nodes.All(node => node.IsReady));
+    }
+
+    /// <summary>Waits until the named subscription of every node has heard some messages.</summary>
+    protected async Task HearAsync(IReadOnlyList<Number> numbers)
+    {
+        foreach (var node in Nodes)
+        {
+            foreach (var number in numbers.Where(node.Named.Lacks))
+                await UntilAsync($"{node} hears {number}", () => !node.Named.Lacks(number));
+        }
+    }
+
+    protected async Task UntilAsync(string goal, Func<bool> isReached)
+    {
+        for (var waited = TimeSpan.Zero; waited < Patience; waited += Tick)
+        {
+            ReadReports();
+            OnTick();
+            if (isReached())
+                return;
+
+            await Task.Delay(Tick);
+        }
+
+        Assert.Fail($"Not within {Patience.TotalMinutes} minutes: {goal}.");
+    }
+
+    protected void ReadReports()
+    {
+        foreach (var node in Nodes)
+            node.ReadReports();
+    }
+
+    protected void Print(string line) => output.WriteLine($"{GetType().Name}: {line}");
+
+    /// <summary>Lists a figure of the first, the second and the third node.</summary>
+    protected string PerNode(Func<ServiceNode, int> figure) => string.Join('/', Nodes.Select(figure));
+}
