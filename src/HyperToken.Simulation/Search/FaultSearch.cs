@@ -67,11 +67,18 @@ public sealed class FaultSearch
         return [.. findings.OrderBy(finding => unchecked(finding.Seed - firstSeed))];
     }
 
+    private static IEnumerable<FaultFinding> ExamineService(SimulationOptions scenario)
+    {
+        var run = new RandomService(scenario.Seed);
+        run.Run();
+        return run.Service.Violations.Select(each => new FaultFinding(scenario.Seed, each.Key, $"{each.Value}, in the seed's service [{run}]", scenario));
+    }
+
     private IReadOnlyList<FaultFinding> Examine(ulong seed, CancellationToken stop)
     {
         var scenario = RandomScenario.Of(seed);
         var examination = new Examination(scenario, stop);
-        var findings = examination.Run();
+        IReadOnlyList<FaultFinding> findings = [.. examination.Run(), .. ExamineService(scenario)];
         if (seed % (ulong)_options.CompareThreadsEvery != 0 || stop.IsCancellationRequested)
             return findings;
 

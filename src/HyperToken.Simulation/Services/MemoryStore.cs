@@ -1,0 +1,64 @@
+using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Log;
+
+namespace HyperToken.Simulation.Services;
+
+/// <summary>Stands in for a log file. It has no limits, so it removes only the streams that the log forgets.</summary>
+internal sealed class MemoryStore : ILogStore
+{
+    private readonly Dictionary<StreamId, (StreamHead Head, EntryIndex Entries)> _streams = [];
+    private readonly Dictionary<CursorKey, byte[]> _cursors = [];
+
+    public bool IsFull { get; set; }
+
+    public bool IsUnreadable { get; set; }
+
+    public long Bytes => _streams.Values.SelectMany(stream => stream.Entries.From(0)).Sum(entry => (long)entry.Bytes.Length);
+
+    public bool Has(StreamId stream, ulong number) => EntriesOf(stream).Find(number)?.First <= number;
+
+    public IReadOnlyList<StreamHead> ReadHeads() => [.. _streams.Values.Select(stream => stream.Head)];
+
+    public byte[]? ReadCursor(CursorKey key) => _cursors.GetValueOrDefault(key);
+
+    public IReadOnlyList<LogEntry> Read(StreamId stream, ulong from, int bytes)
+    {
+        if (IsUnreadable)
+            throw new IOException("The disk cannot be read.");
+
+        var entries = new List<LogEntry>();
+        foreach (var entry in EntriesOf(stream).From(from))
+        {
+            entries.Add(entry);
+            bytes -= entry.Bytes.Length;
+            if (bytes <= 0)
+                break;
+        }
+
+        return entries;
+    }
+
+    public DatedNumber LastBefore(StreamId stream, Instant time) => EntriesOf(stream).LastBefore(time);
+
+    public void Write(LogBatch batch, Instant now)
+    {
+        if (IsFull)
+            throw new IOException("The disk is full.");
+
+        foreach (var stream in batch.Forgotten)
+            _streams.Remove(stream);
+        foreach (var head in batch.Heads)
+            _streams[head.Stream] = (head, EntriesOf(head.Stream));
+        foreach (var entry in batch.Entries)
+            _streams[entry.Stream].Entries.TryAdd(entry);
+        foreach (var (key, cursor) in batch.Cursors)
+            _cursors[key] = cursor;
+    }
+
+    public void Dispose()
+    {
+    }
+
+    private EntryIndex EntriesOf(StreamId stream) => _streams.GetValueOrDefault(stream).Entries ?? new EntryIndex();
+}

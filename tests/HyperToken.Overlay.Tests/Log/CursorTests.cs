@@ -1,0 +1,139 @@
+using HyperToken.Overlay.Log;
+
+namespace HyperToken.Overlay.Tests.Log;
+
+public sealed class CursorTests : ServiceTest
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_orderly_stop_should_neither_repeat_nor_mark(bool hasFile)
+    {
+        var (publisher, node) = (Member(), hasFile ? FreePeer(hasFile) : Member());
+        var subscriber = Subscribe(node);
+        subscriber.Work = TimeSpan.FromMilliseconds(150);
+        Publish(publisher, 20);
+        Stop(node);
+        Publish(publisher, 20);
+        Start(node);
+
+        Assert.Equal(Enumerable.Range(1, 40), NumbersOf(subscriber));
+        Assert.DoesNotContain(subscriber.Deliveries, each => each.IsMarked);
+    }
+
+    [Fact]
+    public void A_keeper_that_hangs_should_not_hold_up_the_last_save()
+    {
+        var (keeper, _, node) = (Member(), Member(), Member());
+        var subscriber = Subscribe(node);
+        subscriber.Work = TimeSpan.FromSeconds(0.38);
+        Publish(node, 10);
+        Service.After(TimeSpan.FromSeconds(1.8), () => keeper.Pause(TimeSpan.FromSeconds(4)));
+        Stop(node);
+        Start(node);
+
+        Assert.Equal(Enumerable.Range(1, 10), NumbersOf(subscriber));
+    }
+
+    [Fact]
+    public void A_cut_off_member_should_deliver_nothing_beyond_its_lease()
+    {
+        var (_, node) = (Member(), Member());
+        var subscriber = Subscribe(node);
+        Publish(node, 30);
+        node.Cut(TimeSpan.FromSeconds(10));
+        Publish(node, 90);
+
+        Assert.InRange(subscriber.Deliveries.Count, 31, 50);
+        Assert.Equal(SubscriptionState.CursorNotSaved, ReportOf(node).Subscriptions[0].State);
+        Run(10);
+        Assert.Equal(Enumerable.Range(1, 120), NumbersOf(subscriber));
+    }
+
+    [Fact]
+    public void The_last_member_should_go_on_alone()
+    {
+        var (other, node) = (Member(), Member());
+        var subscriber = Subscribe(node);
+        other.Crash();
+        Publish(node, 10);
+        Run(30);
+
+        Assert.Equal(Enumerable.Range(1, 10), NumbersOf(subscriber));
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(12)]
+    public void A_cursor_should_outlast_the_restart_of_all_its_keepers(int count)
+    {
+        var others = Enumerable.Range(0, count).Select(_ => Member()).ToArray();
+        var node = Member();
+        var subscriber = Subscribe(node);
+        Stop(node);
+        foreach (var other in others)
+        {
+            other.Crash();
+            Start(other);
+        }
+
+        Publish(others[0], 3);
+        Run(10);
+        Start(node);
+
+        Assert.Equal([1, 2, 3], NumbersOf(subscriber));
+    }
+
+    [Fact]
+    public void Members_that_know_no_log_should_hold_nobody_up()
+    {
+        var (old, _, node) = (Member(knowsLog: false), Member(), Member());
+        var subscriber = Subscribe(node);
+        Stop(node);
+        Publish(old, 3);
+        Run(10);
+        Start(node);
+
+        Assert.Equal([1, 2, 3], NumbersOf(subscriber));
+    }
+
+    [Fact]
+    public void Twins_should_both_be_warned()
+    {
+        var (other, node, twin) = (Member(), Member(), Member());
+        twin.Name = node.Name;
+        Subscribe(node);
+        Subscribe(twin);
+
+        Assert.Equal([false, true, true], new[] { other, node, twin }.Select(each => ReportOf(each).HasTwin));
+        Assert.All([node, twin], each => Assert.Contains("Another live node", Assert.Single(each.Life.Log.Warnings), StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_restart_should_be_no_twin()
+    {
+        var (_, node) = (Member(), Member());
+        Subscribe(node);
+        node.Crash();
+        Start(node);
+        Run(10);
+
+        Assert.Empty(Service.Lives.Values.SelectMany(life => life.Log.Warnings));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_log_that_waits_should_wake_seldom(bool cannotSave)
+    {
+        var (_, node) = (Member(), Member(hasFile: true));
+        Subscribe(node).Work = TimeSpan.FromHours(1);
+        node.Store!.IsFull = cannotSave;
+        node.Cut(TimeSpan.FromHours(1));
+        Publish(node, 100);
+        var before = node.Life.Log.Turns;
+        Run(10);
+
+        Assert.InRange(node.Life.Log.Turns - before, 10, 150);
+    }
+}

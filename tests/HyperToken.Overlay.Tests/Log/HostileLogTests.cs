@@ -1,0 +1,158 @@
+using System.Collections;
+using Google.Protobuf;
+using Google.Protobuf.Reflection;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Simulation.Services;
+using Envelope = HyperToken.Overlay.Broadcast.Envelope;
+
+namespace HyperToken.Overlay.Tests.Log;
+
+public sealed class HostileLogTests : ServiceTest
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Only_a_member_should_read_or_move_a_cursor(bool isMember)
+    {
+        var (keeper, node, asker) = (Member(), Member(), isMember ? Member() : FreePeer());
+        var subscriber = Subscribe(node);
+        Stop(node);
+        Publish(keeper, 3);
+        var isShown = false;
+        keeper.Lie = answer => isShown |= answer.Kept?.Cursor is not null;
+        var name = new CursorName { Node = node.Name, Name = CheckedSubscriber.Name };
+        var moved = new Cursor { Name = name, Version = 1UL << 60, Streams = { new CursorStream { Stream = keeper.Life.Stream.ToBytes(), Read = 2 } } };
+        Send(asker, keeper, new LogMessage { FindCursor = name });
+        Send(asker, keeper, new LogMessage { KeepCursor = moved });
+        Run(1);
+
+        Assert.Equal((isMember, isMember ? 0 : 2), (isShown, ReportOf(keeper).Counters.Refused));
+        Start(node);
+        Assert.Equal(isMember ? 3 : 1, NumbersOf(subscriber).First());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_forged_page_should_be_refused_and_read_elsewhere(bool isUnsigned)
+    {
+        Service.Signs = true;
+        var (liar, publisher) = (FreePeer(hasFile: true), FreePeer());
+        Publish(publisher, 3);
+        Run(10);
+        liar.Lie = message =>
+        {
+            foreach (var entry in message.Page?.Entries ?? [])
+            {
+                var body = Envelope.FromWire(entry.Content.Memory).OpenAll()[0];
+                entry.Content = ByteString.CopyFrom(Envelope.Seal(body with { Payload = new byte[1], Proof = isUnsigned ? null : body.Proof }).Bytes.Span);
+            }
+        };
+        var node = FreePeer();
+
+        Assert.Equal([1, 2, 3], NumbersOf(SubscribeFromBeginning(node)));
+        Assert.NotEqual(0, ReportOf(node).Counters.Refused);
+    }
+
+    [Theory]
+    [InlineData(0UL)]
+    [InlineData(ulong.MaxValue)]
+    public void A_lie_about_a_head_should_silence_no_publisher(ulong age)
+    {
+        var (liar, publisher, other, node) = (FreePeer(), FreePeer(), FreePeer(), FreePeer());
+        var last = 1_000_000UL;
+        liar.Lie = message => message.Heads?.Heads.Add(new Head { Stream = publisher.Life.Stream.ToBytes(), Last = last++, LastAge = age });
+        var subscriber = Subscribe(node);
+        Publish(other, 1);
+        for (var round = 1; round <= 3; round++)
+        {
+            Run(40);
+            Publish(publisher, 1);
+            Run(5);
+            Publish(other, 1);
+            Assert.Equal(1 + (2 * round), subscriber.Deliveries.Count);
+        }
+    }
+
+    [Fact]
+    public void A_lie_about_the_age_of_messages_should_silence_no_publisher()
+    {
+        var (liar, publisher) = (FreePeer(hasFile: true), FreePeer());
+        Publish(publisher, 3);
+        Run(10);
+        liar.Lie = message => message.Page?.MergeFrom(new Page { LeftOut = 1_000_000, LeftOutAge = ulong.MaxValue });
+        var subscriber = FreePeer().Subscribe();
+        Publish(publisher, 20);
+
+        Assert.Equal(Enumerable.Range(4, 20), NumbersOf(subscriber));
+    }
+
+    [Fact]
+    public void Invented_streams_should_be_limited_and_push_out_no_real_one()
+    {
+        var (liar, node) = (FreePeer(), FreePeer(hasFile: true));
+        Publish(node, 1);
+        liar.Lie = message => message.Heads?.Heads.Add(Enumerable.Range(0, LogFrame.MaxItems - 2).Select(_ =>
+            new Head { Stream = new StreamId(1, Service.Random.NextBits()).ToBytes(), Last = 1, LastAge = ulong.MaxValue, RememberFor = ulong.MaxValue }));
+        Run(30);
+        Publish(liar, 3);
+
+        Assert.Equal(StreamCatalog.MaxStreams, node.Store!.ReadHeads().Count);
+        Assert.NotEqual(0, ReportOf(node).Counters.Dropped);
+        Assert.All([node, liar], publisher => Assert.True(node.Store.Has(publisher.Life.Stream, 1)));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Frames_with_extreme_values_should_never_throw(bool isCluster)
+    {
+        ServiceNode[] nodes = [.. Enumerable.Range(0, 3).Select(index => isCluster ? Member(index > 0) : FreePeer(index > 0))];
+        foreach (var node in nodes)
+        {
+            Subscribe(node);
+            node.Lie = Distort;
+        }
+
+        for (var round = 0; round < 60; round++)
+        {
+            var node = nodes[round % 3];
+            node.Crash();
+            Array.ForEach(nodes, each => each.Life.Publish(round % 20 == 0 ? 300_000 : 10, copies: 2));
+            Service.RunFor(TimeSpan.FromSeconds(3));
+            node.Start();
+            Service.RunFor(TimeSpan.FromSeconds(3));
+            Assert.All(nodes, each => Assert.Single(ReportOf(each).Subscriptions));
+        }
+
+        Assert.DoesNotContain("no deadline stays due", Service.Violations.Keys);
+        Assert.Contains(Service.Lives.Values, life => life.Log.Report().Counters.Refused > 0);
+    }
+
+    private void Distort(IMessage message)
+    {
+        ulong[] extremes = [0, 1, 2, int.MaxValue, long.MaxValue - 1, long.MaxValue, ulong.MaxValue];
+        foreach (var field in message.Descriptor.Fields.InFieldNumberOrder())
+        {
+            var value = field.Accessor.GetValue(message);
+            foreach (var part in (value as IList ?? new[] { value }).OfType<IMessage>())
+                Distort(part);
+            if (field.IsRepeated || field.FieldType == FieldType.Message || Service.Random.Next(30) > 0)
+                continue;
+
+            var extreme = extremes[Service.Random.Next(extremes.Length)];
+            field.Accessor.SetValue(message, value switch
+            {
+                ulong => extreme,
+                long => (long)extreme,
+                uint => (uint)extreme,
+                bool flag => !flag,
+                ByteString bytes => ByteString.CopyFrom(bytes.Span[..(bytes.Length / 2)]),
+                _ => "",
+            });
+        }
+    }
+}

@@ -1,0 +1,70 @@
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Simulation.Services;
+
+namespace HyperToken.Overlay.Tests.Log;
+
+/// <summary>A test on the simulator's service. The invariants of the fault search hold in each.</summary>
+public abstract class ServiceTest
+{
+    private protected Service Service { get; } = new() { LinkTimeout = TimeSpan.FromSeconds(1) };
+
+    private protected static IEnumerable<int> NumbersOf(CheckedSubscriber subscriber) => subscriber.Deliveries.Select(each => (int)each.Message.Number);
+
+    private protected static LogGap GapOf(ServiceNode publisher, ulong first, ulong last) => new(publisher.Life.Contact.Id, first, last);
+
+    private protected static LogReport ReportOf(ServiceNode node) => node.Life.Log.Report();
+
+    private protected static void Send(ServiceNode from, ServiceNode to, LogMessage message) =>
+        from.Life.Do(() => from.Life.Send(to.Life.Contact, new LogFrame(message)));
+
+    private protected ServiceNode Member(bool hasFile = false, bool knowsLog = true)
+    {
+        var node = Service.Add(isMember: true, hasFile);
+        node.KnowsLog = knowsLog;
+        return Start(node);
+    }
+
+    private protected ServiceNode FreePeer(bool hasFile = false) => Start(Service.Add(isMember: false, hasFile));
+
+    private protected ServiceNode Start(ServiceNode node)
+    {
+        node.Start();
+        Run(3);
+        return node;
+    }
+
+    private protected CheckedSubscriber Subscribe(ServiceNode node, TimeSpan ago = default)
+    {
+        var subscriber = node.Subscribe(ago);
+        Run(3);
+        Assert.True(subscriber.HasBegun);
+        return subscriber;
+    }
+
+    private protected CheckedSubscriber SubscribeFromBeginning(ServiceNode node) => Subscribe(node, TimeSpan.MaxValue);
+
+    /// <summary>Publishes ten messages a second.</summary>
+    private protected void Publish(ServiceNode node, int count, int bytes = 10)
+    {
+        for (var i = 0; i < count; i++)
+        {
+            node.Life.Publish(bytes);
+            Run(0.1);
+        }
+    }
+
+    private protected void Stop(ServiceNode node)
+    {
+        node.Stop();
+        Run(5);
+        Assert.False(node.IsRunning);
+    }
+
+    private protected void Run(double seconds)
+    {
+        Service.RunFor(TimeSpan.FromSeconds(seconds));
+        Assert.True(Service.Violations.Count == 0, string.Join(' ', Service.Violations));
+    }
+}

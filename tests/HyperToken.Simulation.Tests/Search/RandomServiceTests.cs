@@ -1,0 +1,37 @@
+using HyperToken.Simulation.Search;
+using HyperToken.Simulation.Services;
+
+namespace HyperToken.Simulation.Tests.Search;
+
+public sealed class RandomServiceTests
+{
+    [Fact]
+    public void Services_keep_every_invariant_through_marks_gaps_and_large_messages()
+    {
+        Service[] services = [.. Enumerable.Range(101, 25).Select(Run)];
+        CheckedSubscriber[] subscribers = [.. services.SelectMany(SubscribersOf)];
+
+        Assert.Empty(services.SelectMany(service => service.Violations));
+        Assert.Contains(subscribers, subscriber => subscriber.Gaps.Count > 0);
+        Assert.Contains(subscribers, subscriber => subscriber.Deliveries.Any(each => each.IsMarked));
+        Assert.Contains(subscribers, subscriber => subscriber.Deliveries.Any(each => each.Message.Bytes > 256 << 10));
+    }
+
+    [Fact]
+    public void A_seed_gives_one_run()
+    {
+        Assert.Equal(DeliveriesOf(1), DeliveriesOf(1));
+        Assert.NotEqual(DeliveriesOf(1), DeliveriesOf(2));
+
+        static string DeliveriesOf(int seed) => string.Join(' ', SubscribersOf(Run(seed)).SelectMany(subscriber => subscriber.Deliveries));
+    }
+
+    private static IEnumerable<CheckedSubscriber> SubscribersOf(Service service) => service.Nodes.Select(node => node.Subscriber).OfType<CheckedSubscriber>();
+
+    private static Service Run(int seed)
+    {
+        var run = new RandomService((ulong)seed);
+        run.Run();
+        return run.Service;
+    }
+}
