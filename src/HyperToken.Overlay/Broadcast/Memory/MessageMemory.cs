@@ -48,7 +48,7 @@ public sealed class MessageMemory
         ArgumentOutOfRangeException.ThrowIfLessThan(settings.MaxStreamGaps, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(settings.MaxGaps, 1);
         _settings = settings;
-        _streams = new StreamTable(settings.MaxStreams, settings.Retention);
+        _streams = new StreamTable(settings);
         Asked = new AskedMessages(settings.FetchTimeout);
     }
 
@@ -196,13 +196,14 @@ public sealed class MessageMemory
     /// <summary>Keeps new messages of this peer. Their stream gets a place even if those of others have taken all.</summary>
     internal HeldMessage HoldOwn(Envelope envelope, ReadOnlySpan<EnvelopeBody> messages, Instant now)
     {
-        _streams.Own = messages[0].Chunk is null ? envelope.Stream : StreamId.Of(messages[0].Origin, Chunk.OtherStream(messages[0].Incarnation));
         if (TryHold(envelope, messages, now, out var held) == MemoryVerdict.NoRoom)
         {
             _streams.AddBeyond(envelope.Stream);
             TryHold(envelope, messages, now, out held);
         }
 
+        var first = messages[0];
+        _streams.OwnPlace = _streams.Find(first.Chunk is null ? envelope.Stream : StreamId.Of(first.Origin, Chunk.OtherStream(first.Incarnation)));
         return held!;
     }
 

@@ -5,35 +5,27 @@ namespace HyperToken.Overlay.Broadcast.Repair;
 /// because with a dictionary <c>simulate --peers 100000 --broadcasts 40</c> takes 24 % more memory. Streams that were silent
 /// for the retention time are removed when room is needed.
 /// </summary>
-internal sealed class StreamTable
+internal sealed class StreamTable(RepairSettings settings)
 {
     private const int FirstSize = 4;
     private const int DoublesBelow = 64;
 
-    private readonly int _capacity;
-    private readonly TimeSpan _retention;
     private StreamRecord[] _records = [];
 
     // Positions of records plus 1, or 0 for a free slot. The table is at least half as large again as the array.
     private int[] _table = [];
     private CoarseTime _sweptAt;
 
-    public StreamTable(int capacity, TimeSpan retention)
-    {
-        _capacity = capacity;
-        _retention = retention;
-    }
-
     public int Count { get; private set; }
 
     /// <summary>Whether a new stream has to wait until a known one has been silent for long enough.</summary>
-    public bool IsFull => Count >= _capacity;
+    public bool IsFull => Count >= settings.MaxStreams;
 
     /// <summary>The number of gaps over all streams. Callers that change a record must update it.</summary>
     public int Gaps { get; set; }
 
-    /// <summary>The peer's own stream. It is never removed, so a log that starts later can say which of its messages are old.</summary>
-    public StreamId Own { get; set; }
+    /// <summary>The position of the peer's own stream, or -1. It is never removed, so a log that starts later knows which messages are old.</summary>
+    public int OwnPlace { get; set; } = -1;
 
     public ref StreamRecord this[int place] => ref _records[place];
 
@@ -87,7 +79,9 @@ internal sealed class StreamTable
         var kept = 0;
         for (var place = 0; place < Count; place++)
         {
-            if (now - _records[place].HeardAt < _retention || _records[place].Id == Own)
+            if (place == OwnPlace)
+                _records[OwnPlace = kept++] = _records[place];
+            else if (now - _records[place].HeardAt < settings.Retention)
                 _records[kept++] = _records[place];
             else
                 Gaps -= _records[place].Received.GapCount;
@@ -97,7 +91,7 @@ internal sealed class StreamTable
         Count = kept;
         if (Count < _records.Length - (_records.Length / 4))
             Index();
-        else if (Count < _capacity)
+        else if (Count < settings.MaxStreams)
             Grow();
         else
             return false;
@@ -109,7 +103,7 @@ internal sealed class StreamTable
     {
         // Large tables grow by only half, because their records take much memory.
         var more = Count < DoublesBelow ? Count : Count / 2;
-        var size = Math.Min(_capacity, Math.Max(FirstSize, Count + more));
+        var size = Math.Min(settings.MaxStreams, Math.Max(FirstSize, Count + more));
         Array.Resize(ref _records, size);
         var slots = 2 * FirstSize;
         while (slots < size + (size / 2))
