@@ -55,7 +55,7 @@ internal sealed class DiscoveryPeer
                 Logging.GetLogger(_system, this).Warning("akka.discovery.hypertoken.peer.address has no effect without peer.listen, because nobody could connect there.");
 
             var address = listener is null ? null : _settings.Address ?? AddressOf(listener);
-            var peer = await _peers.StartPeerAsync(new PeerOptions { Keys = keys, Address = address }).ConfigureAwait(false);
+            var peer = await _peers.StartPeerAsync(new PeerOptions { Keys = keys, Address = address, Settings = _peers.Settings.WithoutLogFile }).ConfigureAwait(false);
             peer.IsPrivate = true;
             listener?.Serve(peer);
             var keeper = await SeedKeeper.StartAsync(peer, new SeedOptions

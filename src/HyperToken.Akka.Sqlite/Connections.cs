@@ -1,10 +1,17 @@
+using System.Runtime.InteropServices;
 using Microsoft.Data.Sqlite;
+using SQLitePCL;
 
 namespace HyperToken.Sqlite;
 
 /// <summary>Opens connections, and runs statements that are needed only once.</summary>
 internal static class Connections
 {
+    private const string Library = "e_sqlite3";
+
+    /// <summary>SQLITE_FCNTL_HAS_MOVED.</summary>
+    private const int HasMovedCode = 20;
+
     /// <summary>Returns a connection that is not open yet. It has no pool, so that disposing of it closes the file.</summary>
     public static SqliteConnection To(string path, SqliteOpenMode mode = SqliteOpenMode.ReadWriteCreate) =>
         new(new SqliteConnectionStringBuilder { DataSource = path, Mode = mode, Pooling = false, DefaultTimeout = FileKind.LockSeconds }.ToString());
@@ -20,7 +27,7 @@ internal static class Connections
             Open("NORMAL");
             return true;
         }
-        catch (SqliteException failure) when (failure.SqliteErrorCode == SQLitePCL.raw.SQLITE_IOERR)
+        catch (SqliteException failure) when (failure.SqliteErrorCode == raw.SQLITE_IOERR)
         {
             // Readers need a file of shared memory, which a full disk and some file systems refuse. The content matters more than readers do.
             connection.Close();
@@ -36,6 +43,16 @@ internal static class Connections
         }
     }
 
+    /// <summary>Whether the open file has been deleted, moved or replaced.</summary>
+    public static bool HasMoved(this SqliteConnection connection)
+    {
+        // SQLitePCL does not offer this call, and an application may have given it another library.
+        var moved = 0;
+        return raw.GetNativeLibraryName() == Library && FileControl(connection.Handle!, name: 0, HasMovedCode, ref moved) == raw.SQLITE_OK
+            ? moved != 0
+            : !File.Exists(connection.DataSource);
+    }
+
     public static SqliteCommand Command(this SqliteConnection connection, string text, params (string Name, object? Value)[] parameters)
     {
         var command = connection.CreateCommand();
@@ -49,7 +66,12 @@ internal static class Connections
     public static void Run(this SqliteConnection connection, string text)
     {
         using var command = connection.Command(text);
-        command.ExecuteNonQuery();
+
+        // ExecuteNonQuery would hide the failures of statements that follow one with a result.
+        using var reader = command.ExecuteReader();
+        while (reader.NextResult())
+        {
+        }
     }
 
     public static long Number(this SqliteConnection connection, string text)
@@ -57,4 +79,7 @@ internal static class Connections
         using var command = connection.Command(text);
         return (long)command.ExecuteScalar()!;
     }
+
+    [DllImport(Library, EntryPoint = "sqlite3_file_control", CallingConvention = CallingConvention.Cdecl)]
+    private static extern int FileControl(SafeHandle database, nint name, int code, ref int value);
 }

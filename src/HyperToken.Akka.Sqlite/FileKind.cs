@@ -52,15 +52,17 @@ internal sealed record FileKind(string Name, long Application, long Format, stri
 
     private string ReasonOf(Exception failure, string path) => (failure as SqliteException)?.SqliteErrorCode switch
     {
+        _ when Directory.Exists(path) => "it is a folder. Name a file in it.",
         SQLITE_BUSY => "it is in use. Give each process a file of its own.",
         SQLITE_NOTADB => "it holds something else. Name another file.",
         SQLITE_CORRUPT => $"it is damaged. {IfDamaged}",
+        SQLITE_ERROR or SQLITE_CONSTRAINT => $"it is damaged, or another program has changed it. {failure.Message} {IfDamaged}",
         SQLITE_FULL => "the disk is full. Make room on it.",
         SQLITE_IOERR => "the system reports an I/O error. Check that the disk works and has room.",
-        SQLITE_CANTOPEN when Directory.Exists(path) => "it is a folder. Name a file in it.",
         SQLITE_CANTOPEN when !Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(path))) => "its folder is not there. Create it.",
         SQLITE_CANTOPEN => "the system does not open it. Check that this user may write to the file and its folder, and that the disk has room.",
         SQLITE_READONLY => "it is read-only. Let this user write to the file and its folder.",
+        null when failure is UnauthorizedAccessException => "its folder is read-only. Let this user write to the file and its folder.",
         _ => failure.Message,
     };
 }

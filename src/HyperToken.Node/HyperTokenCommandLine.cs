@@ -7,6 +7,7 @@ using HyperToken.Node.CommandLine;
 using HyperToken.Node.Configuration;
 using HyperToken.Node.Health;
 using HyperToken.Node.Inspect;
+using HyperToken.Node.MessageLog;
 using HyperToken.Node.Peer;
 using HyperToken.Node.Relay;
 using HyperToken.Node.Simulate;
@@ -100,6 +101,7 @@ internal static class HyperTokenCommandLine
         root.Subcommands.Add(SimulateCommand.Create(simulator, searcher));
         root.Subcommands.Add(StatusCommand.Create());
         root.Subcommands.Add(InspectCommand.Create());
+        root.Subcommands.Add(LogCommand.Create());
         root.Subcommands.Add(HealthCommand.Create());
         root.Subcommands.Add(SoakCommand.Create());
         foreach (var option in root.Options.OfType<VersionOption>())

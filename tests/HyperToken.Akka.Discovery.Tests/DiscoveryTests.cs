@@ -22,6 +22,10 @@ public sealed class DiscoveryTests(Network network) : IClassFixture<Network>
     }
 
     [Fact]
+    public async Task The_peer_of_discovery_should_leave_the_log_file_to_the_application() =>
+        Assert.Empty(await FindAsync(network.Start("hypertoken.log.path = no-such-folder/log"), new Lookup("nobody")));
+
+    [Fact]
     public async Task An_instance_that_leaves_should_be_gone_at_once()
     {
         var (one, other) = (network.Start(), network.Start());

@@ -23,7 +23,7 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
         CREATE INDEX entries_by_number ON entries (stream, last, at);
         """;
 
-    private const string Select = "SELECT stream, first, last, at, bytes, chunked, checksum, id FROM entries";
+    private const string Select = "SELECT stream, first, last, at, bytes, chunked, checksum FROM entries";
 
     /// <summary>For each stream, a number beyond which it has no entry.</summary>
     private readonly Dictionary<StreamId, ulong> _ends = [];
@@ -45,6 +45,19 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
 
         return entries;
     }
+
+    /// <summary>Returns the entry in a row, or null if the row is gone or damaged.</summary>
+    public LogEntry? Read(long id)
+    {
+        using var rows = sql[$"{Select} WHERE id = ?"].With(id).Read();
+        return rows.Next() ? EntryOf(rows) : null;
+    }
+
+    /// <summary>Returns the id of the row that was written last, or 0.</summary>
+    public long ReadLastId() => sql["SELECT max(id) FROM entries"].Scalar();
+
+    /// <summary>Returns the id of the row that was written after another, or 0.</summary>
+    public long ReadIdAfter(long id) => sql["SELECT min(id) FROM entries WHERE id > ?"].With(id).Scalar();
 
     /// <summary>
     /// Finds the last message before a time by bisection. Times grow with numbers, except for entries that came late, so each probe looks at
@@ -81,7 +94,7 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
         }
 
         // SQLite would use the ids of deleted rows again, and a program that follows the file would miss the new rows.
-        _lastId = (_lastId ?? Math.Max(now.Micros, sql["SELECT max(id) FROM entries"].Scalar())) + 1;
+        _lastId = (_lastId ?? Math.Max(now.Micros, ReadLastId())) + 1;
         sql["INSERT INTO entries VALUES (?, ?, ?, ?, ?, ?, ?, ?)"].With(_lastId.Value)
             .With(entry.Stream).With(entry.First).With(entry.Last).With(entry.At).With(entry.IsChunked).With(ChecksumOf(entry)).With(entry.Bytes.Span).Run();
     }

@@ -88,12 +88,13 @@ internal sealed class SqliteLog : ILogStore
 
     private void Prepare(LogSettings settings)
     {
+        var isNew = FileKind.Log.IsNew(Connection, _path);
+
         // SQLite opens a file that it may not write, and would fail only at the first commit.
         if (sqlite3_db_readonly(Connection.Handle, "main") == 1)
             SqliteException.ThrowExceptionForRC(SQLITE_READONLY, db: null);
 
         _lock ??= new WriterLock(Connection);
-        var isNew = FileKind.Log.IsNew(Connection, _path);
         var walBytes = Math.Min(settings.KeepBytes / 4, MaxWalBytes);
         Connection.Run($"""
             PRAGMA busy_timeout = 1000;
@@ -103,7 +104,9 @@ internal sealed class SqliteLog : ILogStore
             PRAGMA wal_autocheckpoint = {walBytes / PageBytes};
             PRAGMA journal_size_limit = {2 * walBytes};
             """);
-        if (isNew)
+
+        // The peer that held the lock may have created the tables meanwhile.
+        if (isNew && FileKind.Log.IsNew(Connection, _path))
             Connection.Run($"BEGIN; {FileKind.Log.Mark} {EntryTable.Schema} {HeadTable.Schema} {CursorTable.Schema} COMMIT");
 
         _pageBytes = Connection.Number("PRAGMA page_size");

@@ -1,8 +1,6 @@
 using System.Diagnostics;
-using System.Runtime.InteropServices;
 using Microsoft.Data.Sqlite;
 using Microsoft.Win32.SafeHandles;
-using SQLitePCL;
 
 namespace HyperToken.Sqlite;
 
@@ -12,14 +10,9 @@ namespace HyperToken.Sqlite;
 /// </summary>
 internal sealed class WriterLock : IDisposable
 {
-    private const string Library = "e_sqlite3";
-
-    /// <summary>SQLITE_FCNTL_HAS_MOVED.</summary>
-    private const int HasMovedCode = 20;
-
     private readonly SqliteConnection _connection;
     private readonly string _path;
-    private readonly SafeHandle _lock;
+    private readonly SafeFileHandle _lock;
     private bool _isGone;
 
     public WriterLock(SqliteConnection connection)
@@ -32,24 +25,12 @@ internal sealed class WriterLock : IDisposable
     /// <summary>Throws if the file is gone. Unix lets a process write on into a deleted file, which nobody will ever read.</summary>
     public void CheckFile()
     {
-        _isGone = _isGone || HasMoved() || !File.Exists($"{_path}-wal");
+        _isGone = _isGone || _connection.HasMoved() || !File.Exists($"{_path}-wal");
         if (_isGone)
             throw FileKind.Log.Unusable(_path, "it or its -wal file was deleted, moved or replaced. Restart the peer: it fetches what others keep.");
     }
 
     public void Dispose() => _lock.Dispose();
-
-    [DllImport(Library, EntryPoint = "sqlite3_file_control", CallingConvention = CallingConvention.Cdecl)]
-    private static extern int FileControl(SafeHandle database, nint name, int code, ref int value);
-
-    private bool HasMoved()
-    {
-        // SQLitePCL does not offer this call, and an application may have given it another library.
-        var moved = 0;
-        return raw.GetNativeLibraryName() == Library && FileControl(_connection.Handle!, name: 0, HasMovedCode, ref moved) == raw.SQLITE_OK
-            ? moved != 0
-            : !File.Exists(_path);
-    }
 
     private SafeFileHandle Acquire()
     {

@@ -67,6 +67,9 @@ public sealed record HyperTokenSettings
     /// <summary>The log file and named subscriptions (<c>hypertoken.log</c>).</summary>
     internal LogSettings Log { get; init; } = new();
 
+    /// <summary>These settings for a helper peer, or for one of many. The log file belongs to the application's own peer.</summary>
+    internal HyperTokenSettings WithoutLogFile => this with { Log = Log with { Path = null } };
+
     /// <summary>Whether somebody has set what has no effect any more.</summary>
     internal bool HasOldSettings => Peer.Broadcast.Tree.OfferFirstSilence != new TreeSettings().OfferFirstSilence;
 

@@ -19,7 +19,7 @@ internal sealed class NetworkVisit(SeedOptions seeds, Config config)
         // Without an address the peer is a leaf, so nobody relies on it in the short time that it is there.
         using var keys = KeyPair.Generate();
         using var system = ActorSystem.Create("hypertoken", config);
-        var peer = await system.HyperToken().StartPeerAsync(new PeerOptions { Keys = keys });
+        var peer = await system.HyperToken().StartPeerAsync(new PeerOptions { Keys = keys, Settings = system.HyperToken().Settings.WithoutLogFile });
         try
         {
             await JoinAsync(peer, stop);

@@ -60,7 +60,7 @@ internal sealed record PeerMessageEvent(string From, string Type, string Text, i
     public override IEnumerable<string> ToLines() => [$"{Client ?? From[..8]}: {Text}"];
 
     /// <summary>Shows a client's MessagePack as JSON.</summary>
-    private static string TextOf(EnvelopeBody body)
+    public static string TextOf(EnvelopeBody body)
     {
         var text = body.Payload;
         if (body.ClientId is { } client && ClientMessage.FormatOf(text.Span) == MessageFormat.Binary

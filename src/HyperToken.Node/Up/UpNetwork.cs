@@ -202,7 +202,7 @@ internal sealed class UpNetwork : IAsyncDisposable
         var peer = await _extension.StartPeerAsync(new PeerOptions
         {
             Id = id,
-            Settings = _settings.HyperToken with { Peer = _settings.HyperToken.Peer with { Strategy = _strategy } },
+            Settings = _settings.HyperToken.WithoutLogFile with { Peer = _settings.HyperToken.Peer with { Strategy = _strategy } },
             RandomSeed = id.Prefix,
             Observer = _tracker.Observe(index),
         });

@@ -32,9 +32,29 @@ public abstract class LogFileTest : IDisposable
 
     private protected static int[] Numbers(SqliteLog log, StreamId? stream = null) => [.. log.Read(stream ?? Alice, 0, int.MaxValue).Select(entry => (int)entry.Last)];
 
-    private protected static string Describe(LogEntry entry) => $"{entry} {Convert.ToHexString(entry.Bytes.Span)}";
+    private protected static string Describe(LogEntry entry) =>
+        $"{entry.Stream.Low} {entry.First}-{entry.Last} {entry.At.Micros} {entry.IsChunked} {Convert.ToHexString(entry.Bytes.Span)}";
 
     private protected string PathOf(string name) => Path.Combine(Folder, name);
+
+    /// <summary>Runs statements as another program would.</summary>
+    private protected void Run(string text, string name = "log")
+    {
+        using var connection = Connections.To(PathOf(name));
+        connection.Open();
+        connection.Run(text);
+    }
+
+    /// <summary>Damages every occurrence of a text in a closed file.</summary>
+    private protected void FlipBitIn(ReadOnlySpan<byte> text, string name = "log")
+    {
+        var bytes = File.ReadAllBytes(PathOf(name));
+        do
+            bytes[bytes.AsSpan().IndexOf(text)] ^= 1;
+        while (bytes.AsSpan().IndexOf(text) >= 0);
+
+        File.WriteAllBytes(PathOf(name), bytes);
+    }
 
     private protected SqliteLog Open(string name = "log", LogSettings? settings = null) =>
         new((settings ?? new LogSettings { Sync = false }) with { Path = PathOf(name) }, Warnings.Add);

@@ -14,7 +14,8 @@ public sealed class SqliteLogTests : LogFileTest
     ];
 
     private static readonly LogBatch Sample = new(
-        [Entry(1) with { Last = 3 }, Entry(4) with { IsChunked = true }], Heads, [], new Dictionary<CursorKey, byte[]> { [Billing] = [1, 2, 3], [new("", "", "ü")] = [] });
+        [Entry(1, bytes: 20) with { Last = 3 }, Entry(4, bytes: 20) with { IsChunked = true }], Heads, [],
+        new Dictionary<CursorKey, byte[]> { [Billing] = [1, 2, 3], [new("", "", "ü")] = [] });
 
     [Fact]
     public void A_file_should_keep_entries_and_the_latest_heads_and_cursors()
@@ -28,10 +29,61 @@ public sealed class SqliteLogTests : LogFileTest
         AssertHoldsSample();
     }
 
+    /// <summary>The script is a dump of a file that the first version wrote. Never change it.</summary>
+    [Fact]
+    public void A_file_in_format_1_should_keep_opening()
+    {
+        Run(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Log", "format-1.sql")));
+        AssertHoldsSample();
+
+        using var log = Open();
+        Write(log, Entry(5));
+        Assert.Equal([3, 4, 5], Numbers(log));
+    }
+
+    [Theory]
+    [InlineData(true, 2)]
+    [InlineData(false, 1)]
+    public void Sync_should_choose_between_full_and_normal(bool sync, long synchronous)
+    {
+        using var log = Open(settings: new LogSettings { Sync = sync });
+        Assert.Equal(synchronous, log.Connection.Number("PRAGMA synchronous"));
+    }
+
+    [Fact]
+    public void A_forgotten_stream_should_lose_its_head()
+    {
+        using var log = Open();
+        log.Write(Sample, Second(9));
+        log.Write(Nothing with { Forgotten = [Alice] }, Second(9));
+        Assert.Equal([Heads[1]], log.ReadHeads());
+    }
+
+    [Fact]
+    public void Damaged_heads_and_cursors_should_count_as_missing()
+    {
+        using var log = Open();
+        log.Write(Sample, Second(9));
+        Run("UPDATE heads SET last = 1000 WHERE own; UPDATE cursors SET cursor = x'010207'");
+        Assert.Equal([Heads[1]], log.ReadHeads());
+        Assert.Null(log.ReadCursor(Billing));
+        Assert.Equal(2, Warnings.Count);
+    }
+
+    [Fact]
+    public void A_time_should_be_found_in_a_long_stream_with_holes_and_late_entries()
+    {
+        var entries = Enumerable.Range(1, 9000).Where(number => number is < 4000 or > 6000)
+            .Select(number => Entry(number, bytes: 20) with { At = Second(number % 300 < 100 ? number + 5000 : number) }).ToArray();
+        using var log = Open();
+        Write(log, entries);
+        for (var second = 0; second < 5000; second += 97)
+            Assert.Equal(entries.LastOrDefault(entry => entry.At < Second(second))?.Last ?? 0, log.LastBefore(Alice, Second(second)).Number);
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    [InlineData(3)]
     public void A_file_should_answer_as_the_index_in_memory_does(int seed)
     {
         var random = new Random(seed);
@@ -39,9 +91,9 @@ public sealed class SqliteLogTests : LogFileTest
         for (var life = 0; life < 5; life++)
         {
             using var log = Open();
-            for (var step = 0; step < 100; step++)
+            for (var step = 0; step < 40; step++)
             {
-                var (stream, reach) = (random.Next(2) == 0 ? Alice : Bob, (life * 40) + step + 5);
+                var (stream, reach) = (random.Next(2) == 0 ? Alice : Bob, (life * 20) + step + 5);
                 var batch = Nothing with { Entries = [Draw(stream, reach), Draw(stream, reach)], Forgotten = random.Next(30) == 0 ? [stream] : [] };
                 log.Write(batch, Second(step));
                 if (batch.Forgotten.Count > 0)

@@ -103,7 +103,7 @@ internal readonly record struct Interest(bool IsCompanion = false, bool WantsBat
     public bool Covers(string type, string? clientId) => OnlyType is null ? IsCompanion || !IsOfCompanions(type, clientId) : OnlyType == type;
 
     /// <summary>Relays, topics, status and claims have messages of their own, which would mean nothing to the application.</summary>
-    private static bool IsOfCompanions(string type, string? clientId) =>
+    public static bool IsOfCompanions(string type, string? clientId) =>
         type is TopicMessage.MessageType or StatusQuestion.MessageType or ClaimConflict.MessageType
         || (type == RelayComponent.MessageType && clientId is null);
 }

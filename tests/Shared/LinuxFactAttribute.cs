@@ -1,4 +1,4 @@
-namespace HyperToken.Node.Tests;
+namespace HyperToken.Tests.Shared;
 
 /// <summary>A test that needs the signals, the shell or the devices of Linux.</summary>
 internal sealed class LinuxFactAttribute : FactAttribute

@@ -1,0 +1,59 @@
+using System.CommandLine;
+using System.CommandLine.Help;
+using HyperToken.Node.CommandLine;
+using HyperToken.Node.Reporting;
+using HyperToken.Node.Up;
+
+namespace HyperToken.Node.MessageLog;
+
+/// <summary>The verb <c>log</c>: prints the messages in a peer's log file.</summary>
+internal static class LogCommand
+{
+    /// <summary>A peer reads this variable as its option <c>--message-log</c>, so the command finds the file in the peer's container.</summary>
+    private const string Variable = "HYPERTOKEN_MESSAGE_LOG";
+
+    private const string Help = """
+        Each line has the time of arrival in UTC, the publisher, the message's number, its topic or type, and its content. The command only reads, so the peer may run meanwhile.
+
+        Exit code:
+          0  all was printed, or --follow was stopped
+          1  damaged rows were left out; standard error names them
+          2  wrong usage, or the file cannot be read; one line on standard error says how to fix it
+
+        Examples:
+          hypertoken log log.db --topic orders --since 10m
+          hypertoken log --config peer.conf --since 0s --follow --json
+
+        """;
+
+    public static Command Create()
+    {
+        var file = new Argument<string?>("FILE") { Description = $"The log file; by default {Variable} or the setting hypertoken.log.path", Arity = ArgumentArity.ZeroOrOne };
+        var topic = new Option<string?>("--topic") { Description = "Print only the objects of this topic", HelpName = "TOPIC" };
+        var follow = new Option<bool>("--follow") { Description = "Go on printing new messages until Ctrl-C" };
+        var (since, config, json) = (SinceOption.Create(), CommonOptions.Config(), CommonOptions.Json());
+        var command = new Command("log", "Prints the messages that a peer keeps in its log file.") { file, topic, since, follow, config, json };
+        file.Validators.Add(result =>
+        {
+            if (result.GetValue(file) is ['-', ..] mistyped)
+                result.AddError($"'{mistyped}' is not an option here");
+        });
+        command.SetAction(async (parsed, cancellation) =>
+        {
+            var path = parsed.GetValue(file) ?? ConfiguredPath(parsed.GetValue(config));
+            if (string.IsNullOrWhiteSpace(path))
+                throw new UsageException("log needs a FILE, or a --config that sets hypertoken.log.path; see 'hypertoken log --help'.");
+
+            var (output, error) = (parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error);
+            var run = new LogRun(parsed.GetValue(topic), new EventWriter(output, parsed.GetValue(json)), error);
+            using var signals = StopSignals.OrClosedOutput(cancellation);
+            return await run.RunAsync(path, SinceOption.TryParse(parsed.GetValue(since), DateTimeOffset.UtcNow), parsed.GetValue(follow), signals.Token);
+        });
+        command.Options.Add(new HelpOption { Action = new VerbHelp(Help) });
+        return command;
+    }
+
+    private static string? ConfiguredPath(string? configFile) => Environment.GetEnvironmentVariable(Variable)?.Trim() is { Length: > 0 } path
+        ? path
+        : UpSettings.Compose(configFile, strategy: null, links: null, k: null, alpha: null, ttl: null).GetString("hypertoken.log.path");
+}

@@ -1,0 +1,60 @@
+using HyperToken.Node.Reporting;
+using HyperToken.Node.Streams;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Topics;
+using HyperToken.Peers;
+using HyperToken.Sqlite;
+using HyperToken.Storage;
+
+namespace HyperToken.Node.MessageLog;
+
+/// <summary>One run of <c>log</c>.</summary>
+/// <param name="topic">The only topic to show, or null for all messages.</param>
+/// <param name="output">Standard output.</param>
+/// <param name="error">Standard error.</param>
+internal sealed class LogRun(string? topic, EventWriter output, TextWriter error)
+{
+    private bool _hasShown;
+    private bool _isDamaged;
+
+    /// <returns>An <see cref="ExitCode"/>.</returns>
+    /// <exception cref="UsageException">The file cannot be read.</exception>
+    public async Task<int> RunAsync(string path, DateTimeOffset? since, bool follows, CancellationToken stop)
+    {
+        try
+        {
+            await new LogFileView(path, since ?? DateTimeOffset.UnixEpoch, OnMessage, OnDamage).ReadAsync(follows, stop);
+            if (!_hasShown)
+                Note($"{path} keeps no message{(topic is null ? "" : $" of the topic '{topic}'")}{(since is { } time ? $" since {Timestamp.Of(time.UtcDateTime)}" : "")}.");
+        }
+        catch (LogFileException failure)
+        {
+            throw new UsageException(Printable.Of(failure.Message));
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            if (!follows && !StandardStreams.OutputClosed.IsCancellationRequested)
+                return ExitCode.Interrupted;
+        }
+
+        return _isDamaged ? ExitCode.Failure : ExitCode.Success;
+    }
+
+    private void OnMessage(EnvelopeBody message, DateTime at)
+    {
+        var published = TopicMessage.TryRead(message);
+        var isWanted = topic is null ? published is not null || !Interest.IsOfCompanions(message.Type, message.ClientId) : published?.Topic == topic;
+        if (isWanted)
+            output.Report(KeptMessageEvent.Of(message, published, at));
+
+        _hasShown |= isWanted;
+    }
+
+    private void OnDamage(string warning)
+    {
+        _isDamaged = true;
+        Note(warning);
+    }
+
+    private void Note(string text) => error.WriteLine($"hypertoken: {text}");
+}

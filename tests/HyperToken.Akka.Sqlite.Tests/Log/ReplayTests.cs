@@ -1,0 +1,77 @@
+namespace HyperToken.Sqlite.Tests;
+
+/// <summary>Subscribers and files get messages that only a file still has.</summary>
+public sealed class ReplayTests : LogPeerTest
+{
+    [Fact]
+    public async Task A_named_subscription_should_go_on_after_a_restart()
+    {
+        var publisher = await StartAsync(file: null);
+        var subscriber = await StartAsync("log", publisher);
+        var heard = await SubscribeAsync(subscriber, SubscriptionStart.Now);
+        await PublishAsync(publisher, "one", "two");
+        await ExpectAsync(heard, "one", "two");
+        await StopAsync(subscriber);
+        await PublishAsync(publisher, "three");
+
+        heard = await SubscribeAsync(await StartAsync("log", publisher), SubscriptionStart.Now);
+        await PublishAsync(publisher, "four");
+        await ExpectAsync(heard, "three", "four");
+    }
+
+    [Fact]
+    public async Task A_late_joiner_without_a_file_should_start_at_the_beginning_or_at_a_time()
+    {
+        await ArchiveAsync("archive", "one", "two", "three");
+        var times = new List<DateTime>();
+        await new LogFileView(PathOf("archive"), DateTimeOffset.UnixEpoch, (_, at) => times.Add(at), Warnings.Add).ReadAsync(follows: false, default);
+
+        var late = await StartAsync(file: null, await StartAsync("archive"));
+        await ExpectAsync(await SubscribeAsync(late, SubscriptionStart.At(times[1]), "recent"), "two", "three");
+        await ExpectAsync(await SubscribeAsync(late, SubscriptionStart.Beginning, "all"), "one", "two", "three");
+    }
+
+    [Fact]
+    public async Task A_large_message_should_be_replayed_in_its_place()
+    {
+        string[] texts = ["before", string.Join(' ', Enumerable.Range(0, 400_000)), "after"];
+        await ArchiveAsync("archive", texts);
+        var late = await StartAsync(file: null, await StartAsync("archive"));
+        await ExpectAsync(await SubscribeAsync(late, SubscriptionStart.Beginning), texts);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_file_should_fetch_what_it_lacks_after_a_downtime(bool wasDeleted)
+    {
+        var archive = await StartAsync("archive");
+        var other = await StartAsync("log", archive);
+        var publisher = await StartAsync(file: null, archive, other);
+        await PublishAsync(publisher, "one");
+        await UntilKeptAsync("log", "one");
+        await StopAsync(other);
+        await PublishAsync(publisher, "two", "three");
+        await UntilKeptAsync("archive", "one", "two", "three");
+        await StopAsync(publisher);
+        await StopAsync(archive);
+        if (wasDeleted)
+            File.Delete(PathOf("log"));
+
+        await StartAsync("log", await StartAsync("archive"));
+        await UntilKeptAsync("log", "one", "two", "three");
+    }
+
+    [Fact]
+    public async Task A_damaged_message_should_be_fetched_from_another_file()
+    {
+        string[] texts = ["pay Alice", "pay Bob", "pay Carol"];
+        await ArchiveAsync("archive", texts);
+        File.Copy(PathOf("archive"), PathOf("log"));
+        FlipBitIn("pay Bob"u8);
+
+        var damaged = await StartAsync("log", await StartAsync("archive"));
+        await ExpectAsync(await SubscribeAsync(damaged, SubscriptionStart.Beginning), texts);
+        await UntilKeptAsync("log", texts);
+    }
+}
