@@ -1,3 +1,5 @@
+using Akka.Actor;
+
 namespace HyperToken.Tests;
 
 /// <summary>Peers end with their actor system, and cost its shutdown nothing once they have stopped.</summary>
@@ -19,7 +21,12 @@ public sealed class ShutdownTests : LiveTestKit
     {
         var peers = await StartNetworkAsync(2);
 
-        await Task.WhenAll(peers[1].LeaveAsync(), peers[1].LeaveAsync()).WaitAsync(Patience);
+        // The peer must not have left before the second call.
+        var actor = (IInternalActorRef)peers[1].Actor;
+        actor.Suspend();
+        var both = Task.WhenAll(peers[1].LeaveAsync(), peers[1].LeaveAsync());
+        actor.Resume();
+        await both.WaitAsync(Patience);
 
         Assert.True(peers[1].Stopped.IsCancellationRequested);
     }
