@@ -198,7 +198,7 @@ public sealed partial class SupernodeComponent
 
     private void OnFrame(Contact from, Frame frame, Turn turn)
     {
-        if (from.Id == Self.Id || !Claims.ArePossible(frame))
+        if (from.Id == Self.Id || !RoleFrames.IsPlausible(frame))
             return;
 
         // The contact's role may have changed since the link was opened.
