@@ -90,3 +90,36 @@ tests:
         exp_alerts:
           - exp_labels: { job: hypertoken }
             exp_annotations: { summary: "Some peers see only a part of the network: it may be in pieces" }
+
+  - name: a subscriber that is stuck, and one that keeps up
+    interval: 15s
+    input_series:
+      - { series: 'hypertoken_subscription_delay_seconds{instance="a", hypertoken_subscription="billing"}', values: "0+15x10" }
+      - { series: 'hypertoken_subscription_delay_seconds{instance="a", hypertoken_subscription="mail"}', values: "2x10" }
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: HyperTokenSubscriptionBehind
+        exp_alerts:
+          - exp_labels: { instance: a, hypertoken_subscription: billing }
+            exp_annotations: { summary: "Subscription billing on a is 2m 0s behind" }
+
+  - name: a gap before the first scrape, and a full disk
+    interval: 1m
+    input_series:
+      - { series: 'hypertoken_subscription_gaps_total{instance="a", hypertoken_subscription="billing"}', values: "1x20" }
+      - { series: 'hypertoken_subscription_gaps_total{instance="a", hypertoken_subscription="mail"}', values: "0x20" }
+      - { series: 'hypertoken_log_file_failures_total{instance="a"}', values: "0+60x20" }
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: HyperTokenSubscriptionGap
+        exp_alerts:
+          - exp_labels: { instance: a, hypertoken_subscription: billing }
+            exp_annotations: { summary: "Subscription billing on a has missed messages" }
+      - eval_time: 15m
+        alertname: HyperTokenSubscriptionGap
+        exp_alerts: []
+      - eval_time: 2m
+        alertname: HyperTokenLogFileFails
+        exp_alerts:
+          - exp_labels: { instance: a }
+            exp_annotations: { summary: "a cannot use its log file" }

@@ -56,3 +56,23 @@ groups:
         for: 5m
         annotations:
           summary: "Clients of {{ $labels.instance }} read too slowly and miss {{ $value | humanize }} messages a second"
+
+      # Without a log file, messages are kept for two minutes.
+      - alert: HyperTokenSubscriptionBehind
+        expr: hypertoken_subscription_delay_seconds > 30
+        for: 30s
+        annotations:
+          summary: "Subscription {{ $labels.hypertoken_subscription }} on {{ $labels.instance }} is {{ $value | humanizeDuration }} behind"
+
+      # Most gaps follow a restart and precede the first scrape, so a new series counts too.
+      - alert: HyperTokenSubscriptionGap
+        expr: >-
+          increase(hypertoken_subscription_gaps_total[10m]) > 0
+          or (hypertoken_subscription_gaps_total > 0 unless hypertoken_subscription_gaps_total offset 10m)
+        annotations:
+          summary: "Subscription {{ $labels.hypertoken_subscription }} on {{ $labels.instance }} has missed messages"
+
+      - alert: HyperTokenLogFileFails
+        expr: increase(hypertoken_log_file_failures_total[5m]) > 0
+        annotations:
+          summary: "{{ $labels.instance }} cannot use its log file"

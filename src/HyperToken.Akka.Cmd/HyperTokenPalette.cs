@@ -33,6 +33,7 @@ internal static class HyperTokenPalette
         Query("links", "links", "Shows its links, what each has carried and dropped, and what waits for it."),
         Query("roles", "roles", "Shows its role, and who is attached to whom."),
         Query("stats", "stats", "Shows what it has counted, and what its process costs."),
+        Query("log", "log", "Shows how far its named subscriptions are behind, and the state of its log file."),
         new(
             "lookup", "Looks for a peer of the network, and shows who is closest to it.", [new(IdSwitch, "id", "The id to look for, 64 hexadecimal digits."), Peer],
             typed => AskAsync(typed, "lookup", typed.TextAfter(IdSwitch))),

@@ -68,7 +68,7 @@ internal static class HyperTokenCommandLine
         {
             return Refuse(EnvironmentSettings.Current.Explain(wrong));
         }
-        catch (ClaimFileException wrong)
+        catch (Exception wrong) when (wrong is ClaimFileException or LogFileException)
         {
             return Refuse(wrong.Message);
         }

@@ -16,7 +16,7 @@ public sealed class PeerEventTests
     public void What_a_client_has_said_should_be_shown_as_text(string payload, string text)
     {
         var body = new EnvelopeBody(PeerId.Derive(1, 1), 1, 1, 0, "chat", Convert.FromHexString(payload), ClientId: "peer-x");
-        Assert.Equal($"peer-x: {text}", Assert.Single(PeerMessageEvent.Of(new MessageReceived(body.Id, body, 1)).ToLines()));
+        Assert.Equal($"peer-x: {text}", Assert.Single(PeerMessageEvent.Of(body, hops: 1).ToLines()));
     }
 
     [Fact]

@@ -66,7 +66,7 @@ node=127.0.0.1:$((7100 + RANDOM % 800))
 echo 'hypertoken.cmd.allow-changes = on' > "$logs/changes.conf"
 check "relay --pbm" starts relay --config "$logs/changes.conf" || give_up
 relay_pid=$! relay=$(field relay pbm address)
-check "peer --pbm --cluster" starts peer --join "$(field relay ready address)" --cluster "$node" || give_up
+check "peer --pbm --cluster" starts peer --join "$(field relay ready address)" --cluster "$node" --subscription billing || give_up
 peer_pid=$! peer=$(field peer pbm address) id=$(field peer ready id)
 check "the peer joins the relay" eventually has_printed peer '"event":"joined"' || give_up
 
@@ -81,6 +81,7 @@ try 'entries: 1' "$peer" hypertoken table
 try 'links: 1' "$peer" hypertoken links
 try 'supernodes:' "$relay" hypertoken roles
 try 'counters:' "$relay" hypertoken stats
+check "hypertoken log" eventually answers 'billing +- +running' "$peer" hypertoken log
 try 'found +yes' "$peer" hypertoken lookup -i "$(field relay ready id)"
 check "changes are off by default" answers 'switched off' "$peer" hypertoken leave
 try 'reached' "$relay" hypertoken broadcast -t "several words"

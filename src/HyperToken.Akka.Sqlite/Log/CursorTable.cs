@@ -12,19 +12,19 @@ internal sealed class CursorTable(Statements sql, Action<string> onDamage)
 
     public const string Schema = """
         CREATE TABLE cursors (
-            node TEXT NOT NULL,
             topic TEXT NOT NULL,        -- empty for the handler of a peer
             name TEXT NOT NULL,
             saved_at INTEGER NOT NULL,
             checksum INTEGER NOT NULL,
             cursor BLOB NOT NULL,       -- see log.proto
-            PRIMARY KEY (node, topic, name)
+            PRIMARY KEY (topic, name)
         );
         """;
 
-    private const string OfKey = "WHERE node = ?1 AND topic = ?2 AND name = ?3";
+    private const string OfKey = "WHERE topic = ?1 AND name = ?2";
 
-    public byte[]? Read(CursorKey key)
+    /// <inheritdoc cref="ILogStore.ReadCursor"/>
+    public byte[]? Read(SubscriptionKey key)
     {
         using var rows = For(key, $"SELECT cursor, checksum FROM cursors {OfKey}").Read();
         if (!rows.Next())
@@ -33,24 +33,24 @@ internal sealed class CursorTable(Statements sql, Action<string> onDamage)
             return rows.Bytes(0).ToArray();
 
         onDamage($"the cursor of subscription {key}");
-        return null;
+        return [];
     }
 
     /// <summary>Saves a cursor. Returns true if it has pushed out the one that was saved longest ago.</summary>
-    public bool Save(CursorKey key, byte[] cursor, Instant now)
+    public bool Save(SubscriptionKey key, byte[] cursor, Instant now)
     {
-        if (Run($"UPDATE cursors SET saved_at = ?4, checksum = ?5, cursor = ?6 {OfKey}") > 0)
+        if (Run($"UPDATE cursors SET saved_at = ?3, checksum = ?4, cursor = ?5 {OfKey}") > 0)
             return false;
 
         var isFull = sql["SELECT count(*) FROM cursors"].Scalar() >= MaxCursors;
         if (isFull)
             sql["DELETE FROM cursors WHERE rowid = (SELECT rowid FROM cursors ORDER BY saved_at LIMIT 1)"].Run();
 
-        Run("INSERT INTO cursors VALUES (?, ?, ?, ?, ?, ?)");
+        Run("INSERT INTO cursors VALUES (?, ?, ?, ?, ?)");
         return isFull;
 
         int Run(string text) => For(key, text).With(now).With(Checksum.Of(cursor)).With(cursor).Run();
     }
 
-    private Statement For(CursorKey key, string text) => sql[text].With(key.Node).With(key.Topic).With(key.Name);
+    private Statement For(SubscriptionKey key, string text) => sql[text].With(key.Topic).With(key.Name);
 }

@@ -54,7 +54,7 @@ internal sealed class SqliteLog : ILogStore
 
     public IReadOnlyList<StreamHead> ReadHeads() => Use(_heads.Read);
 
-    public byte[]? ReadCursor(CursorKey key) => Use(() => _cursors.Read(key));
+    public byte[]? ReadCursor(SubscriptionKey key) => Use(() => _cursors.Read(key));
 
     public IReadOnlyList<LogEntry> Read(StreamId stream, ulong from, int bytes) => Use(() => _entries.Read(stream, from, bytes));
 

@@ -171,6 +171,8 @@ public sealed class NetworkStatus
             BytesOut = report.Traffic.BytesOut,
             MemoryMiB = (int)(Environment.WorkingSet >> 20),
             Linked = [.. report.Links.Take(NodeStatus.MaxLinked).Select(link => link.Id.Prefix)],
+            Subscriptions = report.Log.Subscriptions,
+            SubscriptionCount = report.Log.Subscriptions.Count,
         };
     }
 }

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Status;
 
@@ -65,8 +66,20 @@ public sealed record NodeView(
     double AnswerMs,
     IReadOnlyList<string> Linked)
 {
+    /// <summary>Its named subscriptions that are furthest behind.</summary>
+    [JsonInclude]
+    internal IReadOnlyList<SubscriptionView> Subscriptions { get; init; } = [];
+
+    /// <summary>The number of all its named subscriptions.</summary>
+    [JsonInclude]
+    internal int SubscriptionCount { get; init; }
+
     internal static NodeView Of(PeerId id, NodeStatus status, double answerMs) => new(
         id.ToString(), status.Name, status.Version, status.Role, status.IsRelay, Math.Round(status.Uptime.TotalMilliseconds), status.Clients,
         status.Links, status.Contacts, status.EstimatedPeers, status.Published, status.Delivered, status.Payloads, status.Repaired, status.Dropped,
-        status.BytesOut, status.MemoryMiB, status.Hops, Math.Round(answerMs, 1), [.. status.Linked.Select(prefix => prefix.ToString("x16"))]);
+        status.BytesOut, status.MemoryMiB, status.Hops, Math.Round(answerMs, 1), [.. status.Linked.Select(prefix => prefix.ToString("x16"))])
+    {
+        Subscriptions = [.. status.Subscriptions.Select(SubscriptionView.Of)],
+        SubscriptionCount = status.SubscriptionCount,
+    };
 }

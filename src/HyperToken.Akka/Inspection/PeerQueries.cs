@@ -17,6 +17,7 @@ public static class PeerQueries
             new Query("roles", "its role, and who is attached to whom", async () => await inspector.RolesAsync().ConfigureAwait(false)),
             new Query("stats", "what it has counted, and what its process costs", async () => await inspector.StatsAsync().ConfigureAwait(false)),
             new Lookup(inspector),
+            new LogQuery(peer),
         ];
     }
 

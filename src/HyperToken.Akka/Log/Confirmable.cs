@@ -1,41 +1,66 @@
+using System.Collections.Concurrent;
+using System.Reflection;
 using Akka.Actor;
 using HyperToken.Overlay.Identity;
 
 namespace HyperToken;
 
-/// <summary>A message of a named subscription. It comes again until it is confirmed, also after a restart.</summary>
+/// <summary>
+/// A message of a named subscription. It comes again until it is confirmed, also after a restart. An actor can receive it as this type, or
+/// as a <see cref="Confirmable{T}"/> of the object's exact type.
+/// </summary>
+public abstract class Confirmable : INoSerializationVerificationNeeded
+{
+    private static readonly ConcurrentDictionary<Type, Func<object, bool, Action, Confirmable>> Factories = new();
+    private readonly Action _confirm;
+
+    private protected Confirmable(object message, bool mayBeRepeated, Action confirm) => (Message, MayBeRepeated, _confirm) = (message, mayBeRepeated, confirm);
+
+    /// <summary>The message.</summary>
+    public object Message { get; }
+
+    /// <summary>Whether the subscription may have delivered it before. If not, it is new.</summary>
+    public bool MayBeRepeated { get; }
+
+    /// <summary>Says that this one message was handled. Any thread may call it, in any order, and more than once.</summary>
+    public void Confirm() => _confirm();
+
+    /// <inheritdoc />
+    public override string ToString() => $"Confirmable({Message}{(MayBeRepeated ? ", may be repeated" : "")})";
+
+    /// <summary>Wraps an object by its type at run time.</summary>
+    internal static Confirmable Of(object message, bool mayBeRepeated, Action confirm) => Factories.GetOrAdd(message.GetType(), FactoryOf)(message, mayBeRepeated, confirm);
+
+    private static Func<object, bool, Action, Confirmable> FactoryOf(Type type) => typeof(Confirmable)
+        .GetMethod(nameof(Create), BindingFlags.NonPublic | BindingFlags.Static)!.MakeGenericMethod(type).CreateDelegate<Func<object, bool, Action, Confirmable>>();
+
+    private static Confirmable<T> Create<T>(object message, bool mayBeRepeated, Action confirm) => new((T)message, mayBeRepeated, confirm);
+}
+
+/// <summary>A message of a named subscription, with its type.</summary>
 /// <typeparam name="T">The type of the message.</typeparam>
 /// <param name="message">The message.</param>
 /// <param name="mayBeRepeated">Whether it may have been delivered before.</param>
-/// <param name="confirm">Is called by <see cref="Confirm"/>. A test of a subscriber can pass its own.</param>
-public class Confirmable<T>(T message, bool mayBeRepeated, Action confirm) : INoSerializationVerificationNeeded
+/// <param name="confirm">Is called by <see cref="Confirmable.Confirm"/>. A test of a subscriber can pass its own.</param>
+public sealed class Confirmable<T>(T message, bool mayBeRepeated, Action confirm) : Confirmable(message!, mayBeRepeated, confirm)
 {
     /// <summary>The message.</summary>
-    public T Message => message;
-
-    /// <summary>Whether the subscription may have delivered it before. If not, it is certainly new.</summary>
-    public bool MayBeRepeated => mayBeRepeated;
-
-    /// <summary>Says that this one message was handled. Any thread may call it, in any order, and more than once.</summary>
-    public void Confirm() => confirm();
-
-    /// <inheritdoc />
-    public override string ToString() => $"Confirmable({message}{(mayBeRepeated ? ", may be repeated" : "")})";
+    public new T Message => (T)base.Message;
 }
-
-/// <summary>An object of a topic, as the actor of a named subscription receives it.</summary>
-/// <inheritdoc cref="Confirmable{T}"/>
-public sealed class Confirmable(object message, bool mayBeRepeated, Action confirm) : Confirmable<object>(message, mayBeRepeated, confirm);
 
 /// <summary>
 /// A named subscription has missed broadcasts that no peer keeps any more, or that this node cannot read. It goes on after them. A gap
-/// needs no confirmation.
+/// needs no confirmation, and may be reported again after a crash.
 /// </summary>
 /// <param name="Topic">The subscription's topic, or empty for a peer's handler.</param>
 /// <param name="Name">The subscription's name.</param>
 /// <param name="Publisher">The peer that published them, if that is known.</param>
 /// <param name="Count">Their number, if that is known. It includes those of other topics, because nobody knows their topics any more.</param>
-public sealed record SubscriptionGap(string Topic, string Name, PeerId? Publisher, long? Count) : INoSerializationVerificationNeeded;
+public sealed record SubscriptionGap(string Topic, string Name, PeerId? Publisher, long? Count) : INoSerializationVerificationNeeded
+{
+    /// <summary>Whether the message has arrived, but no serializer of this node can read it.</summary>
+    public bool IsUnreadable { get; init; }
+}
 
 /// <summary>Where a named subscription begins the first time. Once it has a cursor, it goes on from there.</summary>
 public readonly record struct SubscriptionStart

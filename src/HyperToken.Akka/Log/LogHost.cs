@@ -35,7 +35,7 @@ internal sealed class LogHost : ILogOutput
         (_extension, _settings, Cluster) = (extension, settings, cluster);
         Offset = extension.Clock.Origin - DateTimeOffset.UnixEpoch;
         var named = settings.Log.NodeName.Length == 0 && cluster is not null ? settings.Log with { NodeName = cluster.Self } : settings.Log;
-        Context = new LogContext(self, IsMember: cluster is not null, named, settings.Peer, this) { Now = Now };
+        Context = new LogContext(self, IsMember: cluster is not null, named, settings.Peer, this) { Now = Now, StartedAt = Now };
         Backlog = new LogBacklog(() => Peer.Tell(PublishQueue.Filled.Instance, ActorRefs.NoSender));
     }
 
@@ -55,8 +55,8 @@ internal sealed class LogHost : ILogOutput
     /// <summary>The log's actor, or nobody until it is needed.</summary>
     public IActorRef Actor { get; private set; } = ActorRefs.Nobody;
 
-    /// <summary>The state of the log a moment ago, or null if it does not run.</summary>
-    public LogReport? Report { get; set; }
+    /// <summary>The state of the log a moment ago.</summary>
+    public LogReport Report { get; set; } = LogReport.Idle;
 
     /// <summary>How far the log's clock is ahead of the peer's. It is fixed, so that the log's time never jumps.</summary>
     public TimeSpan Offset { get; }

@@ -17,8 +17,11 @@ namespace HyperToken.Log;
 /// <param name="isStream">Whether it is the source of a stream, which loses nothing and has to be completed.</param>
 internal sealed class LogSubscriber(HyperTokenPeer peer, IMessageFilter filter, string name, IActorRef actor, bool isStream) : ILogSubscriber
 {
+    public const int MaxNameLength = LogFrame.MaxNameLength;
+
     private readonly ILoggingAdapter _log = Logging.GetLogger(peer.Extension.System, typeof(LogSubscriber));
     private readonly TaskCompletionSource<Exception?> _begun = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile bool _isStopping;
 
     public string Topic => filter.Topic;
 
@@ -30,14 +33,14 @@ internal sealed class LogSubscriber(HyperTokenPeer peer, IMessageFilter filter, 
 
     public bool HasEnded { get; private set; }
 
-    private CursorKey Key => new(peer.Log.Context.Settings.NodeName, Topic, name);
+    private SubscriptionKey Key => new(Topic, name);
 
     /// <exception cref="ArgumentException">The text cannot name a subscription or its topic.</exception>
     public static void CheckName(string text, string parameter)
     {
         ArgumentException.ThrowIfNullOrEmpty(text, parameter);
-        if (text.Length > LogFrame.MaxNameLength)
-            throw new ArgumentException($"The {parameter} of a named subscription can have at most {LogFrame.MaxNameLength} characters.", parameter);
+        if (text.Length > MaxNameLength)
+            throw new ArgumentException($"The {parameter} of a named subscription can have at most {MaxNameLength} characters.", parameter);
     }
 
     public LogSubscriber Subscribe(SubscriptionStart start)
@@ -73,16 +76,14 @@ internal sealed class LogSubscriber(HyperTokenPeer peer, IMessageFilter filter, 
         _begun.TrySetResult(null);
     }
 
-    public void Deliver(Delivery delivery, bool mayBeRepeated)
+    public bool TryDeliver(Delivery delivery, bool mayBeRepeated)
     {
-        if (filter.Read(delivery.Message) is var (content, sender))
-        {
-            actor.Tell(new Confirmable(content, mayBeRepeated, Confirm), sender);
-            return;
-        }
+        if (filter.Read(delivery.Message) is not var (content, sender))
+            return false;
 
-        OnGap(new LogGap(delivery.Message.Origin, delivery.Message.Sequence, delivery.Message.Sequence));
-        Confirm();
+        var received = Confirmable.Of(content, mayBeRepeated, Confirm);
+        actor.Tell(isStream ? new Buffered(this, delivery, received) : received, sender);
+        return true;
 
         void Confirm()
         {
@@ -91,15 +92,37 @@ internal sealed class LogSubscriber(HyperTokenPeer peer, IMessageFilter filter, 
         }
     }
 
-    public void OnGap(LogGap gap) =>
-        actor.Tell(new SubscriptionGap(Topic, name, gap.Publisher, gap.Last == 0 ? null : (long)(gap.Last - gap.First + 1)), ActorRefs.NoSender);
+    public void OnGap(LogGap gap) => actor.Tell(
+        new SubscriptionGap(Topic, name, gap.Publisher, gap.Last == 0 ? null : (long)(gap.Last - gap.First + 1)) { IsUnreadable = gap.IsUnreadable }, ActorRefs.NoSender);
+
+    public void OnStopping() => _isStopping = true;
 
     public void OnEnded()
     {
-        HasEnded = true;
+        (HasEnded, _isStopping) = (true, true);
         _begun.TrySetResult(new PeerUnavailableException($"Subscription {Key} has ended before it began: the peer or the subscriber has stopped, or another subscriber has its name."));
         if (isStream)
             actor.Tell(new Status.Success(Done.Instance), ActorRefs.NoSender);
+    }
+
+    private void Return(Delivery delivery)
+    {
+        delivery.IsReturned = true;
+        peer.Log.Wake();
+    }
+
+    /// <summary>A message in the buffer of a stream's source.</summary>
+    internal sealed class Buffered(LogSubscriber subscriber, Delivery delivery, Confirmable message) : INoSerializationVerificationNeeded
+    {
+        /// <summary>Returns null once the subscription stops: the message might not be confirmed in time, and would be handled twice.</summary>
+        public Confirmable? Take()
+        {
+            if (!subscriber._isStopping)
+                return message;
+
+            subscriber.Return(delivery);
+            return null;
+        }
     }
 }
 

@@ -62,13 +62,17 @@ public static class NamedStreams
 
     private static Confirmable<T>[] ElementsOf<T>(object received, Action<SubscriptionGap> onGap)
     {
-        if (received is Confirmable { Message: T message } wanted)
-            return [new Confirmable<T>(message, wanted.MayBeRepeated, wanted.Confirm)];
-
-        if (received is Confirmable other)
-            other.Confirm();
-        else
-            onGap((SubscriptionGap)received);
+        switch (received is LogSubscriber.Buffered buffered ? buffered.Take() : received)
+        {
+            case Confirmable { Message: T message } wanted:
+                return [wanted as Confirmable<T> ?? new Confirmable<T>(message, wanted.MayBeRepeated, wanted.Confirm)];
+            case Confirmable other:
+                other.Confirm();
+                break;
+            case SubscriptionGap gap:
+                onGap(gap);
+                break;
+        }
 
         return [];
     }

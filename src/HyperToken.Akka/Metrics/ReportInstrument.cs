@@ -1,5 +1,6 @@
 using HyperToken.Inspection;
 using HyperToken.Overlay.Kademlia;
+using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Wire;
@@ -54,7 +55,26 @@ internal sealed record ReportInstrument(InstrumentKind Kind, string Name, string
         new(InstrumentKind.Gauge, "hypertoken.role.score", "1", "The peer's own score as a supernode, 0 to 1; nothing where peers have no roles.",
             report => report.Role is { } role ? [role.Score] : []),
         new(InstrumentKind.Gauge, "hypertoken.peer.uptime", "s", "Time since the peer was started.", report => [report.Uptime.TotalSeconds]),
+        new(InstrumentKind.UpDownCounter, "hypertoken.subscription.behind", "{message}", "Broadcasts that a named subscription has yet to confirm or pass over.",
+            report => Subscriptions(report, each => each.Behind)),
+        new(InstrumentKind.Gauge, "hypertoken.subscription.delay", "s", "The age of the oldest broadcast that a named subscription has yet to confirm or pass over.",
+            report => Subscriptions(report, each => each.Delay.TotalSeconds)),
+        new(InstrumentKind.Counter, "hypertoken.subscription.gaps", "{gap}", "Times a named subscription has missed messages.",
+            report => Subscriptions(report, each => each.Gaps)),
+        new(InstrumentKind.UpDownCounter, "hypertoken.log.file.size", "By", "The content of the log file; nothing without one.",
+            report => report.Log.FileBytes is { } bytes ? [bytes] : []),
+        new(InstrumentKind.Counter, "hypertoken.log.file.failures", "{failure}", "Reads and writes of the log file that have failed.",
+            report => [report.Log.Counters.FileFailures]),
+        new(InstrumentKind.Counter, "hypertoken.log.replayed", "{message}", "Messages read from the logs of other peers.", report => [report.Log.Counters.Replayed]),
+        new(InstrumentKind.Counter, "hypertoken.log.sent", "By", "Bytes that other peers have read from this log.", report => [report.Log.Counters.BytesSent]),
+        new(InstrumentKind.Counter, "hypertoken.log.refused", "{item}", "Requests and messages that the log refused as forged, malformed or not allowed.",
+            report => [report.Log.Counters.Refused]),
+        new(InstrumentKind.Counter, "hypertoken.log.dropped", "{item}", "Packs, requests, publishers and cursors for which the log had no room.",
+            report => [report.Log.Counters.Dropped]),
     ];
+
+    private static IEnumerable<Reading> Subscriptions(PeerReport report, Func<SubscriptionReport, double> read) =>
+        report.Log.Subscriptions.Select(each => new Reading(read(each), [new("hypertoken.subscription", each.Name), new("hypertoken.topic", each.Topic)]));
 
     private static Reading[] Directions(long received, long sent) =>
         [new(received, "network.io.direction", "receive"), new(sent, "network.io.direction", "transmit")];

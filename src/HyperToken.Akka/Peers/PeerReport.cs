@@ -42,6 +42,6 @@ public sealed record PeerReport(
     /// <summary>How long the peer has run by then; a crash it came back from does not begin it anew.</summary>
     public TimeSpan Uptime { get; init; }
 
-    /// <summary>The peer's log up to a second before, or null if that does not run.</summary>
-    internal LogReport? Log { get; init; }
+    /// <summary>The peer's log up to a second before.</summary>
+    internal LogReport Log { get; init; } = LogReport.Idle;
 }

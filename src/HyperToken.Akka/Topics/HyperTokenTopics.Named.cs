@@ -23,6 +23,7 @@ public sealed partial class HyperTokenTopics
     public void SubscribeNamed(string topic, string name, IActorRef subscriber, SubscriptionStart start) => SubscriberOf(topic, name, subscriber).Subscribe(start);
 
     /// <summary>Does the same as <see cref="SubscribeNamed(string, string, IActorRef)"/>. The task ends when the subscription would survive a crash.</summary>
+    /// <remarks>In a cluster that is after the node has joined, so do not await it in a step of the start that comes before.</remarks>
     public Task SubscribeNamedAsync(string topic, string name, IActorRef subscriber) => SubscribeNamedAsync(topic, name, subscriber, SubscriptionStart.Now);
 
     /// <summary>Does the same as <see cref="SubscribeNamedAsync(string, string, IActorRef)"/>, and says where it begins the first time.</summary>

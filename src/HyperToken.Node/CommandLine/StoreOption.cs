@@ -1,27 +1,32 @@
 using System.CommandLine;
+using HyperToken.Node.Configuration;
 
 namespace HyperToken.Node.CommandLine;
 
-/// <summary>The option <c>--claims</c> of the verbs that run peers.</summary>
-internal static class ClaimsOption
+/// <summary>An option that names a file in which peers keep something over restarts.</summary>
+internal sealed class StoreOption : Option<string?>
 {
-    /// <param name="more">What else there is to know about the file in this verb.</param>
-    public static Option<string?> Create(string more)
+    private readonly string _setting;
+
+    private StoreOption(string name, string setting, string description)
+        : base(name)
     {
-        var option = new Option<string?>("--claims")
+        (_setting, Description, HelpName) = (setting, description, "FILE");
+        Validators.Add(result =>
         {
-            Description = $"File that keeps the claims of others over a restart; created if it does not exist. {more}",
-            HelpName = "FILE",
-        };
-        option.Validators.Add(result =>
-        {
-            if (result.GetValue(option) is "")
-                result.AddError("--claims is ''; allowed: the path of a file");
+            if (result.GetValue(this) is "")
+                result.AddError($"{name} is ''; allowed: the path of a file");
         });
-        return option;
     }
 
+    /// <param name="more">What else there is to know about the file in this verb.</param>
+    public static StoreOption Claims(string more) =>
+        new("--claims", "hypertoken.claims.file", $"File that keeps the claims of others over a restart; created if it does not exist. {more}");
+
+    public static StoreOption MessageLog() => new(
+        "--message-log", "hypertoken.log.path",
+        "File that keeps all broadcasts for a day, up to 1 GiB, for named subscriptions here and elsewhere; created if it does not exist. 'hypertoken log' prints it");
+
     /// <summary>Writes the option as a setting in HOCON; nothing, if there is no file.</summary>
-    public static string ToSetting(string? path) =>
-        path is null ? "" : $"hypertoken.claims.file = \"{path.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"\n";
+    public string ToSetting(ParseResult parsed) => parsed.GetValue(this) is { } path ? $"{_setting} = {HoconVariables.Quote(path)}\n" : "";
 }

@@ -31,7 +31,7 @@ internal static class LogCommand
         var file = new Argument<string?>("FILE") { Description = $"The log file; by default {Variable} or the setting hypertoken.log.path", Arity = ArgumentArity.ZeroOrOne };
         var topic = new Option<string?>("--topic") { Description = "Print only the objects of this topic", HelpName = "TOPIC" };
         var follow = new Option<bool>("--follow") { Description = "Go on printing new messages until Ctrl-C" };
-        var (since, config, json) = (SinceOption.Create(), CommonOptions.Config(), CommonOptions.Json());
+        var (since, config, json) = (SinceOption.Create("Leave out older messages"), CommonOptions.Config(), CommonOptions.Json());
         var command = new Command("log", "Prints the messages that a peer keeps in its log file.") { file, topic, since, follow, config, json };
         file.Validators.Add(result =>
         {

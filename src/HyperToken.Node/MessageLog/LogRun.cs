@@ -25,7 +25,7 @@ internal sealed class LogRun(string? topic, EventWriter output, TextWriter error
         {
             await new LogFileView(path, since ?? DateTimeOffset.UnixEpoch, OnMessage, OnDamage).ReadAsync(follows, stop);
             if (!_hasShown)
-                Note($"{path} keeps no message{(topic is null ? "" : $" of the topic '{topic}'")}{(since is { } time ? $" since {Timestamp.Of(time.UtcDateTime)}" : "")}.");
+                Note($"{path} keeps no message{(topic is null ? "" : $" of the topic '{topic}'")}{(since is { } time && time > DateTimeOffset.UnixEpoch ? $" since {Timestamp.Of(time.UtcDateTime)}" : "")}.");
         }
         catch (LogFileException failure)
         {

@@ -3,6 +3,7 @@ using Akka.Actor;
 using HyperToken.Node.Reporting;
 using HyperToken.Node.Streams;
 using HyperToken.Node.Up.Input;
+using HyperToken.Storage;
 
 namespace HyperToken.Node.Peer;
 
@@ -55,7 +56,7 @@ internal sealed class LineSender(HyperTokenPeer peer, EventWriter output)
         {
             await peer.BroadcastAsync("line", Encoding.UTF8.GetBytes(line));
         }
-        catch (Exception refused) when (refused is PeerBusyException or ArgumentException or PeerUnavailableException or AskTimeoutException)
+        catch (Exception refused) when (refused is PeerBusyException or ArgumentException or PeerUnavailableException or AskTimeoutException or LogFileException)
         {
             Report(refused.Message);
         }

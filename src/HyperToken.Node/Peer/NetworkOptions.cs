@@ -41,7 +41,8 @@ internal sealed class NetworkOptions
         HelpName = "FILE",
     };
 
-    private readonly Option<string?> _claims = ClaimsOption.Create("Needs --key");
+    private readonly StoreOption _claims = StoreOption.Claims("Needs --key");
+    private readonly StoreOption _messageLog = StoreOption.MessageLog();
     private readonly Option<string?> _name = new("--name")
     {
         Description = "Name of this process in 'hypertoken status' [default: the machine's name]",
@@ -70,7 +71,7 @@ internal sealed class NetworkOptions
     {
         command.Options.Add(_listen);
         _join.AddTo(command);
-        foreach (var option in (Option[])[_advertise, _key, _claims, _name, _secret, .. particular, _config, _json])
+        foreach (var option in (Option[])[_advertise, _key, _claims, _messageLog, _name, _secret, .. particular, _config, _json])
             command.Options.Add(option);
 
         _logLevel.AddTo(command);
@@ -111,7 +112,7 @@ internal sealed class NetworkOptions
     /// <exception cref="UsageException">The file of the secret cannot be read.</exception>
     public Config Configure(ParseResult parsed, Config config) =>
         ConfigurationFactory.ParseString(
-            _cluster.ToSettings(parsed, config) + ClaimsOption.ToSetting(parsed.GetValue(_claims)) + SecretFile.ToNetworkSecret(parsed.GetValue(_secret)))
+            _cluster.ToSettings(parsed, config) + _claims.ToSetting(parsed) + _messageLog.ToSetting(parsed) + SecretFile.ToNetworkSecret(parsed.GetValue(_secret)))
             .WithFallback(config);
 
     /// <summary>The checked options.</summary>

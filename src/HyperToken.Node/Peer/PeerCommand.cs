@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using HyperToken.Configuration;
 using HyperToken.Node.CommandLine;
+using HyperToken.Node.MessageLog;
 using HyperToken.Node.Peer.FileTransfer;
 using HyperToken.Node.Reporting;
 using HyperToken.Node.Up;
@@ -17,6 +18,7 @@ internal sealed class PeerCommand
 
     private readonly Option<bool> _leaf = new("--leaf") { Description = "Do not listen, only connect to others: for a peer behind a firewall" };
     private readonly FileTransferOptions _files = new();
+    private readonly SubscriptionOptions _subscription = new();
 
     private PeerCommand()
     {
@@ -26,7 +28,7 @@ internal sealed class PeerCommand
     {
         var peer = new PeerCommand();
         var command = new Command("peer", "Runs one peer that others reach over the network. It broadcasts the lines you type and prints what others broadcast.");
-        peer._network.AddTo(command, [peer._leaf, peer._strategy, .. peer._files.All]);
+        peer._network.AddTo(command, [peer._leaf, peer._strategy, .. peer._subscription.All, .. peer._files.All]);
         command.Validators.Add(result =>
         {
             if (result.GetValue(peer._leaf))
@@ -50,6 +52,6 @@ internal sealed class PeerCommand
         var folder = _files.OpenFolder(parsed);
         using var signals = StopSignals.OrClosedOutput(cancellation);
         using var output = EventWriter.QueueStandardOutput(_network.IsJson(parsed));
-        return await new PeerRun(settings, parsed.GetValue(_leaf), files, folder, output).RunAsync(signals.Token);
+        return await new PeerRun(settings, parsed.GetValue(_leaf), files, folder, _subscription.Read(parsed), output).RunAsync(signals.Token);
     }
 }

@@ -43,21 +43,18 @@ internal sealed record PeerMessageEvent(string From, string Type, string Text, i
     /// <summary>Relays accept messages of this length from their clients by default.</summary>
     private const int MaxUnpackedBytes = 16 << 20;
 
-    public static PeerMessageEvent Of(MessageReceived message) => new(
-        message.Body.Origin.ToString(),
-        message.Body.Type,
-        TextOf(message.Body),
-        message.Hops,
-        message.Body.Target is not null)
-    {
-        Client = message.Body.ClientId,
-    };
+    public static PeerMessageEvent Of(EnvelopeBody message, int hops) =>
+        new(message.Origin.ToString(), message.Type, TextOf(message), hops, message.Target is not null) { Client = message.ClientId };
 
     /// <summary>The client of a relay that sent the message; <see cref="Text"/> is then the client's whole message.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Client { get; init; }
 
-    public override IEnumerable<string> ToLines() => [$"{Client ?? From[..8]}: {Text}"];
+    /// <summary>With <c>--subscription</c>: whether an earlier run may have printed it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? MayBeRepeated { get; init; }
+
+    public override IEnumerable<string> ToLines() => [$"{Client ?? From[..8]}{(MayBeRepeated == true ? " (may be repeated)" : "")}: {Text}"];
 
     /// <summary>Shows a client's MessagePack as JSON.</summary>
     public static string TextOf(EnvelopeBody body)

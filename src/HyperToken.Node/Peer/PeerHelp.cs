@@ -26,6 +26,8 @@ internal static class PeerHelp
           A file for everybody, and a peer that keeps what others send:
             hypertoken peer --join wss://relay.example --send-file film.mp4
             hypertoken peer --join wss://relay.example --save-files received
+          A peer that prints what it has missed while it did not run:
+            hypertoken peer --join wss://relay.example --message-log log.db --subscription mine
           A peer that 'hypertoken inspect 127.0.0.1:9100' can look into:
             hypertoken peer --admin 127.0.0.1:9100
 

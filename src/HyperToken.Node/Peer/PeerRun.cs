@@ -1,4 +1,5 @@
 using Akka.Actor;
+using HyperToken.Node.MessageLog;
 using HyperToken.Node.Pbm;
 using HyperToken.Node.Peer.FileTransfer;
 using HyperToken.Node.Reporting;
@@ -15,19 +16,22 @@ internal sealed class PeerRun
     private readonly bool _isLeaf;
     private readonly FileSender _sender;
     private readonly FileFolder? _folder;
+    private readonly PrintedSubscription? _subscription;
     private readonly EventWriter _output;
 
     /// <param name="settings">The checked options.</param>
     /// <param name="isLeaf">Whether the peer does not listen.</param>
     /// <param name="files">The files to send.</param>
     /// <param name="folder">Keeps the files of others; null: they are not saved.</param>
+    /// <param name="subscription">Prints the broadcasts; null: they are printed as they arrive.</param>
     /// <param name="output">Standard output.</param>
-    public PeerRun(PeerSettings settings, bool isLeaf, IReadOnlyList<FileToSend> files, FileFolder? folder, EventWriter output)
+    public PeerRun(PeerSettings settings, bool isLeaf, IReadOnlyList<FileToSend> files, FileFolder? folder, PrintedSubscription? subscription, EventWriter output)
     {
         _settings = settings;
         _isLeaf = isLeaf;
         _sender = new FileSender(files, output);
         _folder = folder;
+        _subscription = subscription;
         _output = output;
     }
 
@@ -52,12 +56,14 @@ internal sealed class PeerRun
             if (!_isLeaf)
                 PeerSetup.WarnOfListening(_settings, HyperTokenExtension.For(system).Settings, _output);
 
+            var subscribing = _subscription?.BeginAsync(peer, _output, message => EventsOf(message, peer)) ?? Task.CompletedTask;
             using var end = CancellationTokenSource.CreateLinkedTokenSource(stop, peer.Stopped);
             await WorkAsync(system, peer, end.Token);
             if (peer.Stopped.IsCancellationRequested)
                 failure = PeerSetup.FailureOf(system, peer);
 
             await PeerSetup.LeaveAsync(peer);
+            await subscribing;
         }
 
         await PeerSetup.StopAsync(_settings, system);
@@ -77,11 +83,8 @@ internal sealed class PeerRun
     {
         switch (happened)
         {
-            case MessageReceived { Body: { ClientId: null } body } when body.Type.StartsWith(FileToSend.TypePrefix, StringComparison.Ordinal):
-                OnFile(body);
-                break;
-            case MessageReceived message:
-                _output.Report(PeerMessageEvent.Of(message));
+            case MessageReceived message when _subscription is null || message.Body.Target is not null:
+                Array.ForEach(IsFile(message.Body) ? Save(message.Body) : [PeerMessageEvent.Of(message.Body, message.Hops)], _output.Report);
                 break;
             case MembershipChanged { Change: MembershipChange.LinkOpened } opened:
                 _output.Report(PeerLinkEvent.Of(opened.Contact, isOpen: true));
@@ -95,18 +98,25 @@ internal sealed class PeerRun
         }
     }
 
-    /// <summary>Saves a file if it should be saved, and reports it.</summary>
-    private void OnFile(EnvelopeBody file)
+    /// <summary>A subscription also has the peer's own broadcasts, which it does not print. The log keeps no hops.</summary>
+    private ProgramEvent[] EventsOf(Confirmable<EnvelopeBody> received, HyperTokenPeer peer) =>
+        received.Message.Origin == peer.Id ? []
+        : IsFile(received.Message) ? Save(received.Message)
+        : [PeerMessageEvent.Of(received.Message, hops: 0) with { MayBeRepeated = received.MayBeRepeated }];
+
+    private static bool IsFile(EnvelopeBody message) => message.ClientId is null && message.Type.StartsWith(FileToSend.TypePrefix, StringComparison.Ordinal);
+
+    /// <summary>Saves a file if it should be saved, and returns the events that report it.</summary>
+    private ProgramEvent[] Save(EnvelopeBody file)
     {
         var received = new FileReceivedEvent(file.Origin.ToString(), file.Type[FileToSend.TypePrefix.Length..], file.Payload.Length);
         try
         {
-            _output.Report(received with { Path = _folder?.Save(received.Name, file.Payload) });
+            return [received with { Path = _folder?.Save(received.Name, file.Payload) }];
         }
         catch (Exception unwritable) when (unwritable is IOException or UnauthorizedAccessException)
         {
-            _output.Report(received);
-            _output.Report(new ErrorEvent($"{received.Name} was not saved: {unwritable.Message}"));
+            return [received, new ErrorEvent($"{received.Name} was not saved: {unwritable.Message}")];
         }
     }
 }

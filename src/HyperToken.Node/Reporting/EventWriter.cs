@@ -20,7 +20,7 @@ internal sealed class EventWriter(TextWriter output, bool isJson) : IDisposable
 
     public void Report(ProgramEvent happened)
     {
-        var lines = LinesOf(happened, isJson);
+        var lines = LinesOf(happened);
         lock (_lock)
         {
             foreach (var line in lines)
@@ -29,6 +29,9 @@ internal sealed class EventWriter(TextWriter output, bool isJson) : IDisposable
             output.Flush();
         }
     }
+
+    /// <summary>Returns the lines that <see cref="Report"/> would write.</summary>
+    public IEnumerable<string> LinesOf(ProgramEvent happened) => LinesOf(happened, isJson);
 
     public void Dispose() => output.Dispose();
 

@@ -18,6 +18,12 @@ internal static class StatusCommand
           repaired  broadcasts that it had missed and fetched later
           dropped   payloads that its links have lost; others repair them
 
+        A second table has the named subscriptions, if there are any:
+          state     running; starting, while it looks for its cursor; cursorNotSaved, while neither a file nor a member takes that; noSubscriber
+          behind    broadcasts that it has yet to confirm, or to pass over because they are of other topics
+          delay     the age of the oldest of them
+          gaps      how often it has missed messages that nobody kept any more
+
         Exit code:
           0  the network answered
           1  the process did not answer; one line on standard error says why

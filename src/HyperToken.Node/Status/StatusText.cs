@@ -9,9 +9,7 @@ namespace HyperToken.Node.Status;
 internal static class StatusText
 {
     private static readonly string[] Columns = ["name", "role", "version", "up", "answer", "clients", "links", "sent", "delivered", "copies", "repaired", "dropped", "memory"];
-
-    /// <summary>The first columns are words, the others figures, which are aligned to the right.</summary>
-    private const int Words = 3;
+    private static readonly string[] SubscriptionColumns = ["subscription", "topic", "on", "state", "behind", "delay", "unconfirmed", "gaps"];
 
     /// <param name="answer">A <see cref="NetworkView"/>, perhaps of another version.</param>
     public static IEnumerable<string> Of(JsonElement answer)
@@ -19,15 +17,32 @@ internal static class StatusText
         var network = answer.Deserialize<NetworkView>(JsonSerializerOptions.Web)!;
         yield return Summary(network);
         yield return "";
-        string[][] rows = [Columns, .. network.Nodes.Select(Row)];
-        int[] widths = [.. Columns.Select((_, column) => rows.Max(row => row[column].Length))];
-        foreach (var row in rows)
-            yield return string.Join("  ", row.Select((cell, column) => column < Words ? cell.PadRight(widths[column]) : cell.PadLeft(widths[column]))).TrimEnd();
+        foreach (var line in Table([Columns, .. network.Nodes.Select(Row)], words: 3).Concat(Subscriptions(network.Nodes)))
+            yield return line;
 
         if (network.Missing.Count > 0)
             yield return "";
         foreach (var missing in network.Missing)
             yield return $"missing: {Printable.Of(missing.Name)} ({missing.Id[..8]}) answered {Span(TimeSpan.FromSeconds(missing.Seconds))} ago, and does not now";
+    }
+
+    /// <param name="rows">The names of the columns, and the rows.</param>
+    /// <param name="words">So many columns at the beginning are words. The others are figures, which are aligned to the right.</param>
+    private static IEnumerable<string> Table(string[][] rows, int words)
+    {
+        int[] widths = [.. rows[0].Select((_, column) => rows.Max(row => row[column].Length))];
+        return rows.Select(row => string.Join("  ", row.Select((cell, column) => column < words ? cell.PadRight(widths[column]) : cell.PadLeft(widths[column]))).TrimEnd());
+    }
+
+    private static IEnumerable<string> Subscriptions(IReadOnlyList<NodeView> nodes)
+    {
+        var rows = nodes.SelectMany(node => node.Subscriptions, (node, subscription) => (Node: node, Subscription: subscription))
+            .OrderByDescending(each => each.Subscription.DelayMs)
+            .Select(each => Row(each.Subscription, each.Node))
+            .ToArray();
+        var omissions = nodes.Where(node => node.SubscriptionCount > node.Subscriptions.Count).Select(node =>
+            $"{Printable.Of(node.Name)} has {node.SubscriptionCount - node.Subscriptions.Count} more, which are less behind: 'hypertoken inspect log' there shows all");
+        return rows.Length == 0 ? [] : ["", .. Table([SubscriptionColumns, .. rows], words: 4), .. omissions];
     }
 
     private static string Summary(NetworkView network)
@@ -58,6 +73,18 @@ internal static class StatusText
         Text($"{node.Repaired}"),
         Text($"{node.Dropped}"),
         Text($"{node.MemoryMiB} MiB"),
+    ];
+
+    private static string[] Row(SubscriptionView subscription, NodeView node) =>
+    [
+        Printable.Of(subscription.Name),
+        Printable.Of(subscription.Topic ?? Figure.None),
+        Printable.Of(node.Name),
+        Printable.Of(subscription.State),
+        Text($"{subscription.Behind}"),
+        Span(TimeSpan.FromMilliseconds(subscription.DelayMs)),
+        Text($"{subscription.Unconfirmed}"),
+        Text($"{subscription.Gaps}"),
     ];
 
     private static string Span(TimeSpan span) => span switch

@@ -9,7 +9,7 @@ namespace HyperToken.Node.Streams;
 internal sealed class LineQueue
 {
     private const string TooSlow = "the reader is too slow";
-    private readonly Queue<byte[]> _lines = [];
+    private readonly Queue<Line> _lines = [];
     private readonly OutputStream _output;
     private readonly int _maxBytes;
     private readonly Func<string, string> _notice;
@@ -41,17 +41,23 @@ internal sealed class LineQueue
         var bytes = BytesOf(line);
         lock (_lines)
         {
-            _isFull |= _lines.TryPeek(out var current) && _waitingBytes - current.Length >= _maxBytes;
+            _isFull |= _lines.TryPeek(out var current) && _waitingBytes - current.Bytes.Length >= _maxBytes;
             if (_isFull)
-            {
                 Lose(TooSlow);
-                return;
-            }
-
-            _lines.Enqueue(bytes);
-            _waitingBytes += bytes.Length;
-            Monitor.PulseAll(_lines);
+            else
+                Enqueue(new Line(bytes));
         }
+    }
+
+    /// <summary>Writes a line that is never dropped, because its caller waits for it before it has the next.</summary>
+    /// <returns>Why the line could not be written; null if it was.</returns>
+    public Task<string?> WriteAsync(string line)
+    {
+        var awaited = new Line(BytesOf(line), new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously));
+        lock (_lines)
+            Enqueue(awaited);
+
+        return awaited.Outcome!.Task;
     }
 
     /// <summary>Waits until all lines are written, or until the reader has taken nothing for some time.</summary>
@@ -75,6 +81,13 @@ internal sealed class LineQueue
 
     private byte[] BytesOf(string line) => Encoding.GetBytes(line + Environment.NewLine);
 
+    private void Enqueue(Line line)
+    {
+        _lines.Enqueue(line);
+        _waitingBytes += line.Bytes.Length;
+        Monitor.PulseAll(_lines);
+    }
+
     private void WriteAll()
     {
         while (true)
@@ -92,7 +105,7 @@ internal sealed class LineQueue
             while (_lines.Count == 0)
                 Monitor.Wait(_lines);
 
-            return _lines.Peek();
+            return _lines.Peek().Bytes;
         }
     }
 
@@ -118,16 +131,18 @@ internal sealed class LineQueue
     {
         lock (_lines)
         {
-            var length = _lines.Dequeue().Length;
-            _waitingBytes -= length;
-            if (!isWritten && length > 0)
+            var (bytes, outcome) = _lines.Dequeue();
+            _waitingBytes -= bytes.Length;
+            if (outcome is not null)
+                outcome.SetResult(isWritten ? null : _output.Failure);
+            else if (!isWritten && bytes.Length > 0)
                 Lose(_output.Failure!);
 
             if (_isFull && _lines.Count == 0)
             {
                 // The empty entry has the notice written now: the next line may be hours away.
                 _isFull = false;
-                _lines.Enqueue([]);
+                _lines.Enqueue(new Line([]));
             }
 
             Monitor.PulseAll(_lines);
@@ -141,4 +156,6 @@ internal sealed class LineQueue
         if (++_lostSinceNotice == 1)
             OnGap?.Invoke(reason);
     }
+
+    private readonly record struct Line(byte[] Bytes, TaskCompletionSource<string?>? Outcome = null);
 }

@@ -46,6 +46,10 @@ internal static class StandardStreams
         return new LineWriter(_outputQueue.Add);
     }
 
+    /// <inheritdoc cref="LineQueue.WriteAsync"/>
+    /// <remarks>Call <see cref="QueueOutput"/> first.</remarks>
+    public static Task<string?> WriteOutputAsync(string line) => _outputQueue!.WriteAsync(line);
+
     /// <summary>From now on <see cref="Console.Error"/> does not wait for its reader, so actors may log.</summary>
     public static void QueueError()
     {

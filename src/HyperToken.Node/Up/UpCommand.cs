@@ -23,7 +23,7 @@ internal sealed class UpCommand
     private readonly Option<int?> _alpha = NumberOption.Of("--alpha", "Kademlia's alpha: queries that a lookup has in flight at a time", 1, 32);
     private readonly Option<int?> _ttl = NumberOption.Of("--ttl", "Hops that an epidemic broadcast may take; on the tree plan, the default, it is always 64", 1, 255);
     private readonly Option<ulong> _seed = NumberOption.OfAny("--seed", "Random seed: runs with the same one have the same ids and random choices, but not the same timing", 1);
-    private readonly Option<string?> _claims = ClaimsOption.Create("All peers of this process share it. They have the same ids in each run with the same --seed");
+    private readonly StoreOption _claims = StoreOption.Claims("All peers of this process share it. They have the same ids in each run with the same --seed");
     private readonly Option<string?> _config = CommonOptions.Config();
     private readonly Option<string?> _input = new("--input") { Description = "Read lines from this file, not from standard input", HelpName = "FILE" };
     private readonly Option<bool> _json = CommonOptions.Json();
@@ -51,7 +51,7 @@ internal sealed class UpCommand
 
     internal UpSettings Read(ParseResult parsed)
     {
-        var claims = ConfigurationFactory.ParseString(ClaimsOption.ToSetting(parsed.GetValue(_claims)));
+        var claims = ConfigurationFactory.ParseString(_claims.ToSetting(parsed));
         var config = _logLevel.Apply(parsed, claims.WithFallback(UpSettings.Compose(
             parsed.GetValue(_config),
             parsed.GetValue(_strategy),

@@ -4,6 +4,7 @@ using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Records;
 using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Log;
 
@@ -35,7 +36,10 @@ internal sealed class LogComponent
     private readonly CursorKeepers _keepers;
     private readonly LogReader? _filler;
     private readonly List<LogReader> _readers = [];
-    private readonly Dictionary<CursorKey, NamedSubscription> _subscriptions = [];
+    private readonly Dictionary<SubscriptionKey, NamedSubscription> _subscriptions = [];
+
+    /// <summary>The latest question of each kind from each peer. Answers cost searches, so a flood of questions gets few.</summary>
+    private readonly OrderedDictionary<(LogPeer From, LogMessage.SaysOneofCase Kind), LogMessage> _questions = [];
     private Instant _tickedAt;
 
     /// <exception cref="IOException">The store cannot be read.</exception>
@@ -47,7 +51,7 @@ internal sealed class LogComponent
         _local = new LocalLog(context, _catalog, _file);
         _chunks = new ChunkCollector(context);
         _requests = new LogRequests(context);
-        if (context is { Self.IsSigned: true, Peer.Signatures: not SignaturePolicy.Off })
+        if (context.ChecksSignatures)
             _signatures = new SignatureChecks(new ContactVerifier(new PeerCounters()), context.Peer.Signatures, new PeerCounters());
 
         Partners = new LogPartners(context);
@@ -91,7 +95,7 @@ internal sealed class LogComponent
     /// <returns>False if there are <see cref="MaxSubscriptions"/> others.</returns>
     public bool TrySubscribe(string topic, string name, ReaderStart start, ILogSubscriber subscriber)
     {
-        var key = new CursorKey(_context.Settings.NodeName, topic, name);
+        var key = new SubscriptionKey(topic, name);
         if (!_subscriptions.ContainsKey(key) && _subscriptions.Count < MaxSubscriptions)
             _subscriptions.Add(key, new NamedSubscription(_context, key, start, _catalog, _keepers, NewReader));
 
@@ -124,17 +128,15 @@ internal sealed class LogComponent
 
         switch (frame.Message)
         {
-            case { ListHeads: not null }:
-                _heads.OnListHeads(from, frame.Message);
+            case { ListHeads: not null } or { CheckDisk: not null }:
+                _context.Counters.Dropped += _questions.ContainsKey((from, frame.Message.SaysCase)) ? 1 : 0;
+                _questions[(from, frame.Message.SaysCase)] = frame.Message;
                 break;
             case { Read: not null }:
                 _sender.OnRead(from, frame.Message);
                 break;
             case { FindCursor: not null } or { KeepCursor: not null }:
                 _keepers.OnRequest(from, frame.Message);
-                break;
-            case { CheckDisk: not null }:
-                Copies.OnCheck(from, frame.Message);
                 break;
             default:
                 _requests.OnAnswer(from, frame.Message);
@@ -145,6 +147,7 @@ internal sealed class LogComponent
     /// <summary>Does everything that the inputs have made possible, and everything that is due.</summary>
     public void Advance()
     {
+        AnswerQuestions();
         if (_context.Now >= _tickedAt + IdleTick || (Partners.IsStale && NeedsPartners))
             Tick();
 
@@ -177,6 +180,9 @@ internal sealed class LogComponent
     /// <summary>Writes what waits for the file, and ends every wait and every subscription.</summary>
     public void Close(Exception cause)
     {
+        foreach (var subscription in Subscriptions)
+            subscription.SaveLast();
+
         _file?.Commit();
         _file?.Advance();
         Copies.FailAll(cause);
@@ -185,7 +191,8 @@ internal sealed class LogComponent
     }
 
     public LogReport Report() => new(
-        _context.Settings.NodeName, _heads.HasTwin, _file?.Bytes, _file?.Failure?.Message, _context.Counters with { }, [.. Subscriptions.Select(each => each.Report())]);
+        _heads.HasTwin, _file?.Bytes, _file?.Failure?.Message, _context.Counters with { },
+        [.. Subscriptions.Select(each => each.Report()).OrderByDescending(each => (each.Delay, each.Gaps))]);
 
     private LogReader NewReader(ReaderStart start, Action<LogGap> onGap)
     {
@@ -199,6 +206,13 @@ internal sealed class LogComponent
 
     private void OnBroadcast(LogEntry entry, bool mayStore)
     {
+        // The peer accepts unsigned messages in the name of publishers that it does not know, such as those from before its restart.
+        if (_context.ChecksSignatures && _catalog.Find(entry.Stream)?.IsSigned == true && !entry.IsSigned)
+        {
+            _context.Counters.Refused++;
+            return;
+        }
+
         var stream = _local.Add(entry, mayStore);
         stream.LastAt = Instant.Max(stream.LastAt, entry.At);
         stream.Arrivals.Add(entry.Last - entry.First + 1, entry.At);
@@ -213,6 +227,19 @@ internal sealed class LogComponent
         var isGenuine = entry.Envelopes().All(envelope => _signatures!.IsGenuine(envelope, envelope.OpenAll()));
         _context.Counters.Refused += isGenuine ? 0 : 1;
         return isGenuine;
+    }
+
+    private void AnswerQuestions()
+    {
+        foreach (var ((from, _), question) in _questions)
+        {
+            if (question.ListHeads is not null)
+                _heads.OnListHeads(from, question);
+            else
+                Copies.OnCheck(from, question);
+        }
+
+        _questions.Clear();
     }
 
     private void Tick()

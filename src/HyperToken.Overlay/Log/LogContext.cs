@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
@@ -17,7 +18,12 @@ internal sealed record LogContext(Contact Self, bool IsMember, LogSettings Setti
     /// <summary>The time, which the host sets before each call. It goes into files, so it counts from 1970 and not from the start.</summary>
     public required Instant Now { get; set; }
 
+    /// <summary>The time at which the peer started.</summary>
+    public required Instant StartedAt { get; init; }
+
     public LogCounters Counters { get; } = new();
+
+    public bool ChecksSignatures => Self.IsSigned && Peer.Signatures != SignaturePolicy.Off;
 
     /// <summary>The most that one answer to a read may hold.</summary>
     public int PageBytes => Math.Min(256 << 10, Peer.Broadcast.MaxFramePayloadBytes);

@@ -1,14 +1,16 @@
 namespace HyperToken.Overlay.Log;
 
 /// <summary>A log as it was at one moment.</summary>
-/// <param name="NodeName">The name to which this node's cursors belong.</param>
-/// <param name="HasTwin">Whether another live node has that name.</param>
+/// <param name="HasTwin">Whether another live node has this node's name.</param>
 /// <param name="FileBytes">The size of the file's content, or null without a file.</param>
 /// <param name="FileFailure">Why the file cannot be written, or null if it can.</param>
 /// <param name="Counters">The sums since the start.</param>
-/// <param name="Subscriptions">The named subscriptions of this node.</param>
-internal sealed record LogReport(
-    string NodeName, bool HasTwin, long? FileBytes, string? FileFailure, LogCounters Counters, IReadOnlyList<SubscriptionReport> Subscriptions);
+/// <param name="Subscriptions">The named subscriptions of this node, those that are furthest behind first.</param>
+internal sealed record LogReport(bool HasTwin, long? FileBytes, string? FileFailure, LogCounters Counters, IReadOnlyList<SubscriptionReport> Subscriptions)
+{
+    /// <summary>The report of a log that nobody has needed yet.</summary>
+    public static readonly LogReport Idle = new(HasTwin: false, FileBytes: null, FileFailure: null, new LogCounters(), []);
+}
 
 /// <summary>How far a named subscription is behind.</summary>
 /// <param name="Topic">Its topic, or empty for a peer's handler.</param>
@@ -20,6 +22,7 @@ internal sealed record LogReport(
 /// <param name="Gaps">The gaps reported since the start.</param>
 internal sealed record SubscriptionReport(string Topic, string Name, SubscriptionState State, long Behind, TimeSpan Delay, int Unconfirmed, long Gaps);
 
+/// <summary>status.proto has the numbers of these values.</summary>
 internal enum SubscriptionState
 {
     Running,

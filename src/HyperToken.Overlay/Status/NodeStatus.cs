@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Status;
@@ -16,6 +17,9 @@ public sealed record NodeStatus(string Name, string Version, string Role)
 
     /// <summary>The maximum number of peers in <see cref="Linked"/>.</summary>
     public const int MaxLinked = 32;
+
+    /// <summary>The most <see cref="Subscriptions"/> that an answer lists.</summary>
+    internal const int MaxSubscriptions = 8;
 
     /// <summary>Whether clients can connect to it.</summary>
     public bool IsRelay { get; init; }
@@ -62,13 +66,19 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     /// <summary>The first 64 bits of the ids of peers to which it has links.</summary>
     public IReadOnlyList<ulong> Linked { get; init; } = [];
 
+    /// <summary>Its named subscriptions, those that are furthest behind first.</summary>
+    internal IReadOnlyList<SubscriptionReport> Subscriptions { get; init; } = [];
+
+    /// <summary>Their number, which includes those that the answer leaves out.</summary>
+    internal int SubscriptionCount { get; init; }
+
     /// <summary>The payload of the answer to a question.</summary>
     public byte[] ToPayload(ulong question)
     {
         var told = new StatusTold
         {
             Number = question,
-            Name = Name.Length <= MaxNameLength ? Name : Name[..MaxNameLength],
+            Name = Cut(Name),
             Version = Version,
             Role = Role,
             IsRelay = IsRelay,
@@ -85,6 +95,8 @@ public sealed record NodeStatus(string Name, string Version, string Role)
             BytesOut = (ulong)BytesOut,
             MemoryMib = (uint)MemoryMiB,
             Hops = (uint)Hops,
+            Subscriptions = { Subscriptions.Take(MaxSubscriptions).Select(Write) },
+            SubscriptionCount = (uint)SubscriptionCount,
         };
         told.Linked.AddRange(Linked.Take(MaxLinked));
         return new StatusPayload { Told = told }.ToByteArray();
@@ -103,7 +115,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
         return new NodeStatus(told.Name, told.Version, told.Role)
         {
             IsRelay = told.IsRelay,
-            Uptime = TimeSpan.FromMilliseconds(Math.Min(told.UptimeMillis, (ulong)TimeSpan.MaxValue.TotalMilliseconds / 2)),
+            Uptime = Span(told.UptimeMillis),
             Clients = Int(told.Clients),
             Links = Int(told.Links),
             Contacts = Int(told.Contacts),
@@ -117,6 +129,8 @@ public sealed record NodeStatus(string Name, string Version, string Role)
             MemoryMiB = Int(told.MemoryMib),
             Hops = Int(told.Hops),
             Linked = told.Linked,
+            Subscriptions = [.. told.Subscriptions.Take(MaxSubscriptions).Select(Read)],
+            SubscriptionCount = Int(told.SubscriptionCount),
         };
     }
 
@@ -135,6 +149,24 @@ public sealed record NodeStatus(string Name, string Version, string Role)
             return null;
         }
     }
+
+    private static StatusSubscription Write(SubscriptionReport report) => new()
+    {
+        Topic = Cut(report.Topic),
+        Name = Cut(report.Name),
+        State = (uint)report.State,
+        Behind = (ulong)report.Behind,
+        DelayMillis = (ulong)report.Delay.TotalMilliseconds,
+        Unconfirmed = (uint)report.Unconfirmed,
+        Gaps = (ulong)report.Gaps,
+    };
+
+    private static SubscriptionReport Read(StatusSubscription told) =>
+        new(Cut(told.Topic), Cut(told.Name), (SubscriptionState)Int(told.State), Long(told.Behind), Span(told.DelayMillis), Int(told.Unconfirmed), Long(told.Gaps));
+
+    private static string Cut(string name) => name.Length <= MaxNameLength ? name : name[..MaxNameLength];
+
+    private static TimeSpan Span(ulong millis) => TimeSpan.FromMilliseconds(Math.Min(millis, (ulong)TimeSpan.MaxValue.TotalMilliseconds / 2));
 
     private static int Int(uint value) => (int)Math.Min(value, int.MaxValue);
 

@@ -14,6 +14,9 @@ internal sealed record LogFrame(LogMessage Message) : Frame
     /// <summary>The most peers with a file that one frame names.</summary>
     public const int MaxFiles = 8;
 
+    /// <summary>The most gaps in one cursor.</summary>
+    public const int MaxGaps = 64;
+
     /// <summary>The longest name of a node, a topic or a subscription.</summary>
     public const int MaxNameLength = 256;
 
@@ -24,7 +27,8 @@ internal sealed record LogFrame(LogMessage Message) : Frame
 
     public static bool IsValid(Cursor cursor) =>
         IsValid(cursor.Name) && cursor is { Since: >= 0, Created: >= 0, Saved: >= 0, Version: <= long.MaxValue }
-        && cursor.Streams.All(each => IsPlace(each.Stream, each.Read | each.Skipped | each.Lease));
+        && cursor.Streams.All(each => IsPlace(each.Stream, each.Read | each.Skipped | each.Lease))
+        && cursor.Gaps.Count <= MaxGaps && cursor.Gaps.All(gap => gap.Publisher.Length is 0 or PeerId.Size && gap.First <= gap.Last && gap.Last <= long.MaxValue);
 
     private static bool IsValid(LogMessage message) => message switch
     {

@@ -42,7 +42,13 @@ public sealed class AdminEndpoint : IDisposable
         ArgumentNullException.ThrowIfNull(settings);
         settings.Check();
         _settings = settings;
-        _queries = queries.ToDictionary(query => query.Name);
+
+        // An application may have had a question named "log" before peers had one, and keeps it.
+        var isLog = queries.ToLookup(query => query is LogQuery);
+        _queries = isLog[false].ToDictionary(query => query.Name);
+        foreach (var log in isLog[true])
+            _queries.TryAdd(log.Name, log);
+
         _peer = peer;
         _metrics = new MetricsCollector(settings.ShowsRuntime ? [PeerMetrics.MeterName, RuntimeMeter] : [PeerMetrics.MeterName]);
         _gate = new AdminGate(settings);

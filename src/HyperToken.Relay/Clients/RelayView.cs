@@ -24,7 +24,7 @@ public sealed record RelayView(string Id, int Clients, int Relays, int RemoteCli
         relay.Report.Relays,
         relay.Report.RemoteClients,
         RelayInstrument.All.Where(instrument => instrument.Kind == InstrumentKind.Counter)
-            .SelectMany(instrument => instrument.Read(relay), (instrument, reading) => (Name: NameOf(instrument.Name, reading.TagValue), reading.Value))
+            .SelectMany(instrument => instrument.Read(relay), (instrument, reading) => (Name: NameOf(instrument.Name, reading.Tags.FirstOrDefault().Value as string), reading.Value))
             .ToDictionary(counter => counter.Name, counter => (long)counter.Value))
     {
         Paths = PathsView.Of(relay.Report.Paths),

@@ -76,7 +76,7 @@ internal sealed class CheckedSubscriber(Service service, ServiceNode node, TimeS
         (HasBegun, _owedSince) = (true, Instant.Min(_owedSince, _subscribedAt));
     }
 
-    public void Deliver(Delivery delivery, bool mayBeRepeated)
+    public bool TryDeliver(Delivery delivery, bool mayBeRepeated)
     {
         var message = service.Lives[delivery.Message.Origin].Published[(int)delivery.Message.Sequence - 1];
         var stream = _streams.GetValueOrDefault(message.Publisher) ?? (_streams[message.Publisher] = new Progress());
@@ -99,6 +99,7 @@ internal sealed class CheckedSubscriber(Service service, ServiceNode node, TimeS
             delivery.Confirm();
             node.Life.Log.Wake();
         });
+        return true;
 
         void Require(bool isKept, string invariant)
         {
@@ -112,6 +113,10 @@ internal sealed class CheckedSubscriber(Service service, ServiceNode node, TimeS
         Gaps.Add(gap);
         if (gap.Publisher is not null && Owed.FirstOrDefault(message => Names(gap, message) && IsInReach(message)) is { } kept)
             service.Violate("no gap names a message that is kept in reach", $"{node} gives up {kept}");
+    }
+
+    public void OnStopping()
+    {
     }
 
     public void OnEnded()

@@ -142,7 +142,11 @@ internal sealed class HostedLog(Service service, NodeLife life, MessageMemory me
         if (_running is not null)
             return _running;
 
-        var context = new LogContext(life.Contact, Node.IsMember, service.Log with { NodeName = Node.Name }, service.Peer, this) { Now = Now };
+        var context = new LogContext(life.Contact, Node.IsMember, service.Log with { NodeName = Node.Name }, service.Peer, this)
+        {
+            Now = Now,
+            StartedAt = life.StartedAt + Node.ClockOffset,
+        };
         _running = new Running(context, new LogComponent(context, Node.Store), new LogFeed(memory, service.Now, Node.ClockOffset));
         foreach (var other in life.Links)
             OnLinkOpened(other);

@@ -8,7 +8,7 @@ namespace HyperToken.Simulation.Services;
 internal sealed class MemoryStore : ILogStore
 {
     private readonly Dictionary<StreamId, (StreamHead Head, EntryIndex Entries)> _streams = [];
-    private readonly Dictionary<CursorKey, byte[]> _cursors = [];
+    private readonly Dictionary<SubscriptionKey, byte[]> _cursors = [];
 
     public bool IsFull { get; set; }
 
@@ -20,7 +20,7 @@ internal sealed class MemoryStore : ILogStore
 
     public IReadOnlyList<StreamHead> ReadHeads() => [.. _streams.Values.Select(stream => stream.Head)];
 
-    public byte[]? ReadCursor(CursorKey key) => _cursors.GetValueOrDefault(key);
+    public byte[]? ReadCursor(SubscriptionKey key) => _cursors.GetValueOrDefault(key);
 
     public IReadOnlyList<LogEntry> Read(StreamId stream, ulong from, int bytes)
     {

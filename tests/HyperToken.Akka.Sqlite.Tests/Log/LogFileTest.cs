@@ -9,8 +9,8 @@ public abstract class LogFileTest : IDisposable
 {
     private protected static readonly StreamId Alice = new(1, 2);
     private protected static readonly StreamId Bob = new(ulong.MaxValue, 4);
-    private protected static readonly CursorKey Billing = new("node-1", "orders", "billing");
-    private protected static readonly LogBatch Nothing = new([], [], [], new Dictionary<CursorKey, byte[]>());
+    private protected static readonly SubscriptionKey Billing = new("orders", "billing");
+    private protected static readonly LogBatch Nothing = new([], [], [], new Dictionary<SubscriptionKey, byte[]>());
 
     protected string Folder { get; } = Directory.CreateTempSubdirectory("hypertoken-").FullName;
 

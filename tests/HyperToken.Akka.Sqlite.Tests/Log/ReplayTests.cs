@@ -20,6 +20,35 @@ public sealed class ReplayTests : LogPeerTest
     }
 
     [Fact]
+    public async Task A_damaged_cursor_should_be_a_gap()
+    {
+        var peer = await StartAsync("log");
+        await SubscribeAsync(peer, SubscriptionStart.Now);
+        await StopAsync(peer);
+        Run("UPDATE cursors SET checksum = checksum + 1");
+
+        await ExpectAsync(await SubscribeAsync(await StartAsync("log"), SubscriptionStart.Now), $"{new SubscriptionGap("", "billing", Publisher: null, Count: null)}");
+    }
+
+    [Fact]
+    public async Task A_peer_that_is_disposed_should_keep_its_last_confirmations()
+    {
+        await using (var peer = await StartAsync("log"))
+        {
+            var heard = await SubscribeAsync(peer, SubscriptionStart.Now);
+            await PublishAsync(peer, "one", "two");
+            await ExpectAsync(heard, "one", "two");
+        }
+
+        var back = await StartAsync("log");
+        var again = await SubscribeAsync(back, SubscriptionStart.Now);
+        await PublishAsync(back, "three");
+
+        // The handler had "two" a moment before it confirmed it.
+        Assert.Contains(await again.ReadAsync().AsTask().WaitAsync(Patience.Limit), (string[])["two again", "three"]);
+    }
+
+    [Fact]
     public async Task A_late_joiner_without_a_file_should_start_at_the_beginning_or_at_a_time()
     {
         await ArchiveAsync("archive", "one", "two", "three");

@@ -73,6 +73,6 @@ public sealed class RetentionTests : LogFileTest
 
         void Save(int second, params IEnumerable<int> names) => log.Write(Nothing with { Cursors = names.ToDictionary(KeyOf, _ => new byte[1]) }, Second(second));
 
-        static CursorKey KeyOf(int name) => Billing with { Name = $"{name}" };
+        static SubscriptionKey KeyOf(int name) => Billing with { Name = $"{name}" };
     }
 }

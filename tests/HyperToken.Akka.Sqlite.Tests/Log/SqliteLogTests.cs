@@ -9,20 +9,20 @@ public sealed class SqliteLogTests : LogFileTest
 {
     private static readonly StreamHead[] Heads =
     [
-        new(Alice, PeerId.Derive(1, 1), Last: 9, Second(1), Second(2), Second(3), Filled: 4, IsOwn: true),
-        new(Bob, Publisher: null, Last: 5, Instant.Never, Second(6), Second(7), Filled: 0, IsOwn: false),
+        new(Alice, PeerId.Derive(1, 1), Last: 9, Second(1), Second(2), Second(3), Filled: 4, IsOwn: true, IsSigned: true),
+        new(Bob, Publisher: null, Last: 5, Instant.Never, Second(6), Second(7), Filled: 0, IsOwn: false, IsSigned: false),
     ];
 
     private static readonly LogBatch Sample = new(
         [Entry(1, bytes: 20) with { Last = 3 }, Entry(4, bytes: 20) with { IsChunked = true }], Heads, [],
-        new Dictionary<CursorKey, byte[]> { [Billing] = [1, 2, 3], [new("", "", "ü")] = [] });
+        new Dictionary<SubscriptionKey, byte[]> { [Billing] = [1, 2, 3], [new("", "ü")] = [] });
 
     [Fact]
     public void A_file_should_keep_entries_and_the_latest_heads_and_cursors()
     {
         using (var log = Open())
         {
-            log.Write(new LogBatch([], [Heads[0] with { Last = 1 }], [], new Dictionary<CursorKey, byte[]> { [Billing] = [9] }), Second(8));
+            log.Write(new LogBatch([], [Heads[0] with { Last = 1 }], [], new Dictionary<SubscriptionKey, byte[]> { [Billing] = [9] }), Second(8));
             log.Write(Sample, Second(9));
         }
 
@@ -60,13 +60,13 @@ public sealed class SqliteLogTests : LogFileTest
     }
 
     [Fact]
-    public void Damaged_heads_and_cursors_should_count_as_missing()
+    public void A_damaged_head_should_count_as_missing_and_a_damaged_cursor_as_empty()
     {
         using var log = Open();
         log.Write(Sample, Second(9));
         Run("UPDATE heads SET last = 1000 WHERE own; UPDATE cursors SET cursor = x'010207'");
         Assert.Equal([Heads[1]], log.ReadHeads());
-        Assert.Null(log.ReadCursor(Billing));
+        Assert.Equal([], log.ReadCursor(Billing)!);
         Assert.Equal(2, Warnings.Count);
     }
 
@@ -122,7 +122,7 @@ public sealed class SqliteLogTests : LogFileTest
         Assert.Empty(log.Read(Alice, ulong.MaxValue, int.MaxValue));
         Assert.Equal(Heads, log.ReadHeads());
         Assert.All(Sample.Cursors, cursor => Assert.Equal(cursor.Value, log.ReadCursor(cursor.Key)));
-        Assert.Null(log.ReadCursor(Billing with { Node = "node-2" }));
+        Assert.Null(log.ReadCursor(Billing with { Topic = "prices" }));
         Assert.Empty(Warnings);
     }
 }

@@ -23,20 +23,20 @@ CREATE TABLE heads (
     forget_at INTEGER NOT NULL,
     filled INTEGER NOT NULL,    -- up to here, the file has got all that anybody had
     own INTEGER NOT NULL,       -- 1 if this node is the publisher
+    signed INTEGER NOT NULL,    -- 1 if its messages are known to be signed
     checksum INTEGER NOT NULL
 ) WITHOUT ROWID;
-INSERT INTO heads VALUES(X'00000000000000010000000000000002',X'532deabf88729cb43995ab5a9cd49bf9b90a079904dc0645ecda9e47ce7345a9',9,1000000,2000000,3000000,4,1,781638328);
-INSERT INTO heads VALUES(X'ffffffffffffffff0000000000000004',X'',5,9223372036854775807,6000000,7000000,0,0,3906823194);
+INSERT INTO heads VALUES(X'00000000000000010000000000000002',X'532deabf88729cb43995ab5a9cd49bf9b90a079904dc0645ecda9e47ce7345a9',9,1000000,2000000,3000000,4,1,1,1277471143);
+INSERT INTO heads VALUES(X'ffffffffffffffff0000000000000004',X'',5,9223372036854775807,6000000,7000000,0,0,0,1391369722);
 CREATE TABLE cursors (
-    node TEXT NOT NULL,
     topic TEXT NOT NULL,        -- empty for the handler of a peer
     name TEXT NOT NULL,
     saved_at INTEGER NOT NULL,
     checksum INTEGER NOT NULL,
     cursor BLOB NOT NULL,       -- see log.proto
-    PRIMARY KEY (node, topic, name)
+    PRIMARY KEY (topic, name)
 );
-INSERT INTO cursors VALUES('node-1','orders','billing',9000000,4046516766,X'010203');
-INSERT INTO cursors VALUES('','','ü',9000000,0,X'');
+INSERT INTO cursors VALUES('orders','billing',9000000,4046516766,X'010203');
+INSERT INTO cursors VALUES('','ü',9000000,0,X'');
 CREATE INDEX entries_by_number ON entries (stream, last, at);
 COMMIT;

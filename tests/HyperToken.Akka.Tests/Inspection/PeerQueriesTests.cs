@@ -10,7 +10,7 @@ public sealed class PeerQueriesTests : LiveTestKit
     {
         var queries = PeerQueries.Of(await StartPeerAsync(0));
 
-        Assert.Equal(["peer", "table", "links", "roles", "stats", "lookup ID"], queries.Select(query => $"{query.Name} {query.Argument}".TrimEnd()));
+        Assert.Equal(["peer", "table", "links", "roles", "stats", "lookup ID", "log"], queries.Select(query => $"{query.Name} {query.Argument}".TrimEnd()));
         Assert.Equal(["lookup"], queries.Where(query => query.AsksOthers).Select(query => query.Name));
         Assert.All(queries, query => Assert.NotEmpty(query.Does));
     }
@@ -21,6 +21,7 @@ public sealed class PeerQueriesTests : LiveTestKit
     [InlineData("links", "id waitingBroadcasts dropped links")]
     [InlineData("roles", "id role score estimatedPeers supernodes primaryLeaves standbyLeaves")]
     [InlineData("stats", "id connections contacts counters links frameErrors frameErrorsByKind uptimeMs memoryMiB gcPauseMs")]
+    [InlineData("log", "id nodeName isNameTaken fileBytes fileFailure subscriptions counters")]
     [InlineData("lookup", "target from found queries rounds failures exhausted ms closest")]
     public async Task An_answer_is_a_record_with_just_these_fields(string name, string fields)
     {

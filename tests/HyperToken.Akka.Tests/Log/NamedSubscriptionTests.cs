@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Streams;
 using Akka.Streams.Dsl;
 using Akka.TestKit;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Topics;
 using HyperToken.Storage;
@@ -30,7 +31,7 @@ public sealed class NamedSubscriptionTests() : LiveTestKit("akka.loglevel = OFF,
         Assert.Equal(sender.Ref, LastSender);
 
         await here.PublishAsync(Orders, "own");
-        Assert.Equal([("own", false)], Contents(await NextAsync(this, 1)));
+        Assert.Equal("own", (await ExpectMsgAsync<Confirmable<string>>(Patience)).Message);
     }
 
     [Fact]
@@ -106,8 +107,9 @@ public sealed class NamedSubscriptionTests() : LiveTestKit("akka.loglevel = OFF,
         await there.Peer.BroadcastAsync(TopicMessage.MessageType, new TopicMessage(Orders, SerializerId: 987_654, "", new byte[1], "").ToPayload());
         await PublishAsync(there, 1, 4);
 
-        await ExpectMsgAsync(new SubscriptionGap(Orders, Billing, there.Peer.Id, Count: 1), Patience);
+        await ExpectMsgAsync(new SubscriptionGap(Orders, Billing, there.Peer.Id, Count: 1) { IsUnreadable = true }, Patience);
         Assert.Equal(["1", "2", "3", "4"], (await NextAsync(this, 4)).Select(each => each.Message));
+        await ReportAsync(here, report => report.Gaps == 1);
     }
 
     [Fact]
@@ -161,6 +163,30 @@ public sealed class NamedSubscriptionTests() : LiveTestKit("akka.loglevel = OFF,
     }
 
     [Fact]
+    public async Task A_handler_should_begin_no_further_message_once_its_subscription_stops()
+    {
+        var peer = (await StartNetworkAsync(1))[0];
+        var (calls, mayEnd) = (Channel.CreateUnbounded<string>(), new TaskCompletionSource());
+        var subscription = await peer.SubscribeNamedAsync(Billing, SubscriptionStart.Now, HandleAsync, gap => calls.Writer.TryWrite($"{gap}"));
+        await Task.WhenAll(Numbers(1, 3).Select(number => peer.BroadcastAsync(number, new byte[1])));
+        await AwaitConditionAsync(async () => calls.Reader.Count == 1 && (await peer.InspectAsync()).Log.Subscriptions is [{ Unconfirmed: 3 }], Patience);
+
+        // The log handles the two requests in this order.
+        var stopped = subscription.DisposeAsync();
+        await peer.StopSubscriptionsAsync(_ => false);
+        mayEnd.SetResult();
+        await stopped;
+
+        Assert.Equal(1, calls.Reader.Count);
+
+        Task HandleAsync(Confirmable<EnvelopeBody> received)
+        {
+            calls.Writer.TryWrite(received.Message.Type);
+            return mayEnd.Task;
+        }
+    }
+
+    [Fact]
     public async Task A_network_without_named_subscriptions_should_run_no_log()
     {
         var (here, there) = await StartTwoAsync();
@@ -194,7 +220,7 @@ public sealed class NamedSubscriptionTests() : LiveTestKit("akka.loglevel = OFF,
     private static IEnumerable<(string, bool)> Contents(Confirmable[] messages) => messages.Select(each => ((string)each.Message, each.MayBeRepeated));
 
     private Task ReportAsync(HyperTokenTopics topics, Func<SubscriptionReport, bool> holds) =>
-        AwaitConditionAsync(async () => (await topics.Peer.InspectAsync()).Log?.Subscriptions is [var report] && holds(report), Patience, TimeSpan.FromMilliseconds(20));
+        AwaitConditionAsync(async () => (await topics.Peer.InspectAsync()).Log.Subscriptions is [var report] && holds(report), Patience, TimeSpan.FromMilliseconds(20));
 
     private async Task<(HyperTokenTopics Here, HyperTokenTopics There)> StartTwoAsync(string? hoconOfHere = null)
     {

@@ -77,9 +77,11 @@ internal static class CatchUpRun
         async Task PrintLatencyAsync(string when, Task during)
         {
             latencies.Clear();
+            var paused = GC.GetTotalPauseDuration();
             await during;
             var sorted = latencies.ToArray().Order().ToArray();
-            Console.WriteLine(FormattableString.Invariant($"The others {when}: p50 {sorted[sorted.Length / 2]:0.0} ms, p99 {sorted[sorted.Length * 99 / 100]:0.0} ms"));
+            Console.WriteLine(FormattableString.Invariant(
+                $"The others {when}: p50 {sorted[sorted.Length / 2]:0.0} ms, p99 {sorted[sorted.Length * 99 / 100]:0.0} ms; GC pauses {(GC.GetTotalPauseDuration() - paused).TotalMilliseconds:0} ms"));
         }
     }
 

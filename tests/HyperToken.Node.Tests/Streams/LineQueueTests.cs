@@ -46,6 +46,21 @@ public sealed class LineQueueTests
         Assert.Equal(["the disk is full"], _gaps);
     }
 
+    [Fact]
+    public async Task A_line_that_is_awaited_should_never_be_lost_and_end_with_its_outcome()
+    {
+        var queue = Queue(maxBytes: 0);
+        var (first, second) = (queue.WriteAsync("one"), queue.WriteAsync("two"));
+        Assert.False(first.IsCompleted);
+
+        _reads.SetResult();
+        Assert.All(await Task.WhenAll(first, second), Assert.Null);
+        _room = 0;
+        Assert.Equal("the disk is full", await queue.WriteAsync("three"));
+        Assert.Equal("one|two|", Written());
+        Assert.Null(queue.Drain(Patience));
+    }
+
     private LineQueue Queue(int maxBytes) => new(new OutputStream(Write), maxBytes, gap => $"[{gap}]") { OnGap = _gaps.Add };
 
     private string Written() => _written.ToString().ReplaceLineEndings("|");

@@ -98,6 +98,19 @@ public sealed class CursorTests : ServiceTest
     }
 
     [Fact]
+    public void A_node_with_a_file_should_go_on_under_another_name()
+    {
+        var (publisher, node) = (Member(), Member(hasFile: true));
+        var subscriber = Subscribe(node);
+        Stop(node);
+        Publish(publisher, 3);
+        node.Name = "moved";
+        Start(node);
+
+        Assert.Equal([1, 2, 3], NumbersOf(subscriber));
+    }
+
+    [Fact]
     public void Twins_should_both_be_warned()
     {
         var (other, node, twin) = (Member(), Member(), Member());

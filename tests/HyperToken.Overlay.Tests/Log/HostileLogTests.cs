@@ -2,6 +2,8 @@ using System.Collections;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
@@ -55,6 +57,55 @@ public sealed class HostileLogTests : ServiceTest
 
         Assert.Equal([1, 2, 3], NumbersOf(SubscribeFromBeginning(node)));
         Assert.NotEqual(0, ReportOf(node).Counters.Refused);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(3)]
+    public void Unsigned_broadcasts_should_not_take_the_place_of_a_publisher_that_has_gone(int secondsAfterStart)
+    {
+        Service.Signs = true;
+        var (_, publisher, node) = (Member(), Member(), Member());
+        var subscriber = Subscribe(node);
+        Stop(node);
+        Publish(publisher, 3);
+        Stop(publisher);
+        node.Start();
+        Run(secondsAfterStart);
+        ReceiveUnsigned(node, publisher.Life.Contact.Id, number: 1);
+        ReceiveUnsigned(node, publisher.Life.Contact.Id, number: 4);
+        Run(5);
+        Assert.Equal([1, 2, 3], NumbersOf(subscriber));
+        Assert.NotEqual(0, ReportOf(node).Counters.Refused);
+    }
+
+    [Fact]
+    public void A_flood_of_questions_should_get_few_answers()
+    {
+        var (node, asker) = (FreePeer(hasFile: true), FreePeer());
+        var answers = 0;
+        node.Lie = message => answers += message.OnDisk is null ? 0 : 1;
+        for (var i = 0; i < 100; i++)
+            Send(asker, node, new LogMessage { CheckDisk = new NumberList { Stream = node.Life.Stream.ToBytes(), Numbers = { 1 } } });
+
+        Run(1);
+        Assert.Equal((1, 99), (answers, ReportOf(node).Counters.Dropped));
+    }
+
+    [Fact]
+    public void A_subscription_should_hear_of_a_gap_if_too_many_streams_have_pushed_out_its_own()
+    {
+        var (keeper, node) = (Member(), Member());
+        var subscriber = Subscribe(node);
+        Publish(keeper, 1);
+        Stop(node);
+        for (var index = 0UL; index < StreamCatalog.MaxStreams; index++)
+            ReceiveUnsigned(keeper, PeerId.Derive(7, index), number: 1);
+
+        Run(130);
+        Start(node);
+
+        Assert.Contains(LogGap.Unknown, subscriber.Gaps);
     }
 
     [Theory]
@@ -130,6 +181,13 @@ public sealed class HostileLogTests : ServiceTest
 
         Assert.DoesNotContain("no deadline stays due", Service.Violations.Keys);
         Assert.Contains(Service.Lives.Values, life => life.Log.Report().Counters.Refused > 0);
+    }
+
+    private static void ReceiveUnsigned(ServiceNode node, PeerId origin, ulong number)
+    {
+        var envelope = Envelope.Seal(new EnvelopeBody(origin, Incarnation: 1, number, CreatedMicros: 0, "event", new byte[1]));
+        var entry = new LogEntry(envelope.Stream, number, number, node.Life.Log.Now, envelope.Bytes, IsChunked: false);
+        node.Life.Do(() => node.Life.Log.Post(log => log.OnNews(new LogNews([(entry, MessageForm.Whole)], []))));
     }
 
     private void Distort(IMessage message)

@@ -37,6 +37,47 @@ public sealed class ReplayTests : ServiceTest
     }
 
     [Fact]
+    public void A_gap_should_be_reported_again_after_a_crash_but_not_once_it_is_heard()
+    {
+        var (publisher, node) = (Member(), Member());
+        var subscriber = Subscribe(node);
+        Stop(node);
+        Publish(publisher, 3);
+        Run(600);
+        node.Start();
+        for (var steps = 100; steps > 0 && subscriber.Gaps.Count == 0; steps--)
+            Run(0.1);
+
+        // The cursor is saved behind the gap in the first of these times, and the gap counts as heard in the second.
+        foreach (var seconds in (double[])[0.7, 10])
+        {
+            Run(seconds);
+            node.Crash();
+            Start(node);
+        }
+
+        Run(10);
+        Assert.Equal([GapOf(publisher, 1, 3), GapOf(publisher, 1, 3)], subscriber.Gaps);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_first_log_among_older_peers_should_begin_with_their_next_messages(bool isCluster)
+    {
+        var old = Service.Add(isCluster, hasFile: false);
+        old.KnowsLog = false;
+        Publish(Start(old), 3);
+        Run(10);
+        var subscriber = Subscribe(isCluster ? Member() : FreePeer());
+        Publish(old, 2);
+        Run(5);
+
+        Assert.Equal([4, 5], NumbersOf(subscriber));
+        Assert.Empty(subscriber.Gaps);
+    }
+
+    [Fact]
     public void A_reader_should_wait_for_a_file_that_restarts()
     {
         var (publisher, file, node) = (Member(), Member(hasFile: true), Member());

@@ -1,6 +1,7 @@
 using FsCheck.Xunit;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Tests.Support;
 
@@ -9,6 +10,8 @@ namespace HyperToken.Overlay.Tests.Status;
 [Properties(Arbitrary = [typeof(OverlayArbitraries)], Replay = Fixed.Replay, MaxTest = 200)]
 public sealed class StatusMessageTests
 {
+    private static readonly SubscriptionReport Subscription = new("orders", "billing", SubscriptionState.NoSubscriber, Behind: 1, TimeSpan.FromSeconds(2), Unconfirmed: 3, Gaps: 4);
+
     [Fact]
     public void An_answer_should_come_back_the_same()
     {
@@ -28,23 +31,31 @@ public sealed class StatusMessageTests
             BytesOut = 10,
             MemoryMiB = 11,
             Hops = 12,
+            Subscriptions = [Subscription],
+            SubscriptionCount = 13,
         };
 
         var read = NodeStatus.TryRead(Message(status.ToPayload(question: 99)), out var question);
 
         Assert.Equal(99ul, question);
-        Assert.Equal(status, read! with { Linked = status.Linked });
+        Assert.Equal(status, read! with { Linked = status.Linked, Subscriptions = status.Subscriptions });
+        Assert.Equal(status.Subscriptions, read.Subscriptions);
         Assert.Empty(read.Linked);
     }
 
     [Fact]
     public void An_answer_should_be_cut_to_what_others_read()
     {
-        var status = new NodeStatus(new string('n', 100), "1", "leaf") { Linked = [.. Enumerable.Range(0, 100).Select(i => (ulong)i)] };
+        var status = new NodeStatus(new string('n', 100), "1", "leaf")
+        {
+            Linked = [.. Enumerable.Range(0, 100).Select(i => (ulong)i)],
+            Subscriptions = [.. Enumerable.Repeat(Subscription with { Name = new string('n', 100) }, 100)],
+        };
 
         var read = NodeStatus.TryRead(Message(status.ToPayload(question: 1)), out _)!;
 
         Assert.Equal((NodeStatus.MaxNameLength, NodeStatus.MaxLinked), (read.Name.Length, read.Linked.Count));
+        Assert.Equal((NodeStatus.MaxNameLength, NodeStatus.MaxSubscriptions), (read.Subscriptions[0].Name.Length, read.Subscriptions.Count));
     }
 
     [Property]

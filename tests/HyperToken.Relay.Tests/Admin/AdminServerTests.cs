@@ -44,9 +44,18 @@ public sealed class AdminServerTests : IAsyncLifetime
     {
         var queries = (await _client.AnswerAsync("/admin")).GetProperty("queries").EnumerateArray().ToArray();
 
-        Assert.Equal(["peer", "table", "links", "roles", "stats", "lookup", "echo"], queries.Select(query => query.GetProperty("name").GetString()));
+        Assert.Equal(["peer", "table", "links", "roles", "stats", "lookup", "echo", "log"], queries.Select(query => query.GetProperty("name").GetString()));
         Assert.Equal("ID", queries[5].GetProperty("argument").GetString());
         Assert.All(queries, query => Assert.NotEmpty(query.GetProperty("does").GetString()!));
+    }
+
+    [Fact]
+    public async Task An_application_keeps_its_own_question_named_log()
+    {
+        await using var server = await AdminServer.StartAsync(AdminSettings.Parse("127.0.0.1:0"), _peers[1], TestQuery.Echo("log"));
+        using var client = new AdminClient(server);
+
+        Assert.Equal("mine", (await client.AnswerAsync("/admin/log/mine")).GetProperty("saidBefore").GetString());
     }
 
     [Fact]

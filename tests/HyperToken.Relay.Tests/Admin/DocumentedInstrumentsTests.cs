@@ -32,7 +32,7 @@ public sealed class DocumentedInstrumentsTests
             .. ReportInstrument.All.Select(NameOf),
             .. RelayInstrument.All.Select(NameOf),
         ];
-        var used = Regex.Matches(File.ReadAllText(Find(path)), "hypertoken_[a-z_]+").Select(match => match.Value).Distinct().ToArray();
+        var used = Regex.Matches(File.ReadAllText(Find(path)), @"(?<!\$labels\.)hypertoken_[a-z_]+").Select(match => match.Value).Distinct().ToArray();
 
         Assert.NotEmpty(used);
         Assert.Empty(used.Except(served));

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using HyperToken.Node.Reporting;
+using HyperToken.Storage;
 
 namespace HyperToken.Node.Peer.FileTransfer;
 
@@ -21,6 +22,10 @@ internal sealed class FileSender(IReadOnlyList<FileToSend> files, EventWriter ou
                 await joined.WaitAsync(stop);
                 await MeetOthersAsync(peer, file, stop);
                 await peer.BroadcastAsync(file.Type, await File.ReadAllBytesAsync(file.Path, stop), new FileProgress(file.Name, output), stop);
+            }
+            catch (LogFileException unsaved)
+            {
+                output.Report(new ErrorEvent($"{file.Name}: {unsaved.Message}"));
             }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException or PeerBusyException or AskTimeoutException)
             {

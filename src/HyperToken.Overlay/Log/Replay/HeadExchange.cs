@@ -107,7 +107,7 @@ internal sealed class HeadExchange(LogContext context, StreamCatalog catalog, Lo
             return;
         }
 
-        var stream = catalog.Get(head.Stream.ToStream());
+        var stream = head.IsSigned && context.IsMember ? catalog.GetSigned(head.Stream.ToStream()) : catalog.Get(head.Stream.ToStream());
         stream.Publisher ??= head.Publisher.IsEmpty ? null : new PeerId(head.Publisher.Span);
         stream.IsSaidToBeSigned |= head.IsSigned;
         stream.FirstAt = Instant.Min(stream.FirstAt, context.TimeOf(head.FirstAge));

@@ -39,6 +39,9 @@ internal sealed class LogPartners(LogContext context)
     /// <summary>Whether the cluster has no other member with a log.</summary>
     public bool IsLastMember => _members is not null && !LacksMembers && !All.Any(peer => peer is { Node: not null, IsLinked: true });
 
+    /// <summary>Whether this peer has links, but only to versions without a log.</summary>
+    public bool IsOnlyLog => IsSurveyed && !LacksMembers && All.Count == 0 && Known.Any(peer => peer is { IsLinked: true, KnowsLog: false });
+
     /// <summary>Whether the partners are known, and each has listed its streams or had its time to.</summary>
     public bool IsSurveyed => !IsStale
         && (context.IsMember ? _members is not null : _directory is not null)

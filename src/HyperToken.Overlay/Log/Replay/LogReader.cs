@@ -1,5 +1,3 @@
-using HyperToken.Overlay.Identity;
-
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
@@ -155,6 +153,12 @@ internal sealed class LogReader(
         if (context.Now < hole.AskAt || chunks.IsArriving(hole.Stream.Id, hole.First) || fetcher.TryFill(hole))
             return false;
 
+        if (PrecedesStart(hole))
+        {
+            track.Seek(track.Position with { Skipped = hole.Last });
+            return true;
+        }
+
         if (IsGap(track, hole))
         {
             Skip(track, hole.Last);
@@ -180,6 +184,13 @@ internal sealed class LogReader(
         return track.Hole = new Hole(track.Stream, track.Next, track.Position.Read == 0 ? start.Since : Instant.Zero, track.Known.At) { AskAt = track.Known.At + Grace };
     }
 
+    /// <summary>
+    /// Whether a new reader begins behind a hole, because no other log can say how old its messages are. Repair has had its time to bring
+    /// those that were published since the reader began.
+    /// </summary>
+    private bool PrecedesStart(Hole hole) =>
+        hole.First == 1 && start.Since >= context.StartedAt && partners.IsOnlyLog && context.Now - hole.KnownSince >= LogRequests.Timeout;
+
     /// <summary>Decides about a hole that no peer could fill. One that has the messages may be restarting, or this peer may be cut off.</summary>
     private bool IsGap(Track track, Hole hole)
     {
@@ -192,7 +203,7 @@ internal sealed class LogReader(
 
     /// <summary>Whether there is more reason to give a hole up than that this peer reaches nobody.</summary>
     private bool IsAnswered(Hole hole) =>
-        hole.Lacking.Count > 0 || partners.IsLastMember || hole.Last <= Math.Max(hole.Stream.Evicted.Number, hole.Stream.Filled);
+        hole.Lacking.Count > 0 || partners.IsLastMember || partners.IsOnlyLog || hole.Last <= Math.Max(hole.Stream.Evicted.Number, hole.Stream.Filled);
 
     /// <summary>
     /// Whether a reader that starts in the past has yet to find the oldest kept message of a stream. In a stream that goes on, only the
@@ -207,9 +218,6 @@ internal sealed class LogReader(
 /// <param name="Since">It wants no earlier messages. With zero it wants all that is kept.</param>
 /// <param name="CreatedAt">The time at which its first life began.</param>
 internal readonly record struct ReaderStart(Instant Since, Instant CreatedAt);
-
-/// <summary>Messages that nobody keeps any more. The numbers are 0 if not even those are known.</summary>
-internal sealed record LogGap(PeerId? Publisher, ulong First, ulong Last);
 
 /// <summary>A place in a stream.</summary>
 /// <param name="Read">The last message that was read.</param>

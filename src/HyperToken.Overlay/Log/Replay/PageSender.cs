@@ -12,11 +12,17 @@ internal sealed class PageSender(LogContext context, StreamCatalog catalog, Loca
     /// <summary>More than the bytes that a page needs around an entry.</summary>
     private const int EntryOverhead = 32;
 
+    /// <summary>An entry is read whole, however little of it was asked for. That takes at most about this rate.</summary>
+    private const double ReadBytesPerSecond = 256 << 20;
+
     /// <summary>Unused time counts up to this, because timers are coarser than pages.</summary>
     private static readonly TimeSpan Burst = TimeSpan.FromMilliseconds(30);
 
     private readonly OrderedDictionary<LogPeer, LogMessage> _reads = [];
     private Instant _freeAt;
+
+    /// <summary>An entry that is longer than a page, kept for the reads of its other parts.</summary>
+    private LogEntry? _begun;
 
     public Instant NextDeadline => _reads.Count == 0 ? Instant.Never : _freeAt;
 
@@ -31,11 +37,12 @@ internal sealed class PageSender(LogContext context, StreamCatalog catalog, Loca
             if (!peer.IsLinked)
                 continue;
 
+            _freeAt = Instant.Max(_freeAt, context.Now + -Burst);
             var page = catalog.Find(request.Read.Stream.ToStream()) is { } stream ? PageOf(stream, request.Read) : new Page();
             page.AwaitsFile = partners.Known.Any(static each => each is { HasFile: true, IsSilent: true });
             var bytes = page.CalculateSize();
             context.Counters.BytesSent += bytes;
-            _freeAt = Instant.Max(_freeAt, context.Now + -Burst) + TimeSpan.FromSeconds((double)Math.Max(bytes, MinBytes) / context.Settings.ReplayBytesPerSecond);
+            _freeAt += TimeSpan.FromSeconds((double)Math.Max(bytes, MinBytes) / context.Settings.ReplayBytesPerSecond);
             requests.Answer(peer, request, new LogMessage { Page = page });
         }
     }
@@ -48,7 +55,7 @@ internal sealed class PageSender(LogContext context, StreamCatalog catalog, Loca
 
         var page = new Page { Expired = stream.Evicted.Number };
         var room = (int)Math.Clamp(read.MaxBytes, MinBytes, context.PageBytes);
-        foreach (var entry in local.Read(stream, read.First, room).TakeWhile(each => each.First <= read.Last))
+        foreach (var entry in Read(stream, read.First, room).TakeWhile(each => each.First <= read.Last))
         {
             if (page.Entries.Count > 0 && (read.Offset > 0 || entry.Bytes.Length > room))
                 break;
@@ -58,8 +65,22 @@ internal sealed class PageSender(LogContext context, StreamCatalog catalog, Loca
             page.Entries.Add(new PageEntry { Content = UnsafeByteOperations.UnsafeWrap(part), IsChunked = entry.IsChunked, Age = context.AgeOf(entry.At) });
             page.Rest = (uint)(rest.Length - part.Length);
             room -= part.Length + EntryOverhead;
+            if (page.Rest > 0)
+                _begun = entry;
+            else if (ReferenceEquals(entry, _begun))
+                _begun = null;
         }
 
         return page;
+    }
+
+    private List<LogEntry> Read(LogStream stream, ulong first, int bytes)
+    {
+        if (_begun?.Stream == stream.Id && _begun.First == first)
+            return [_begun];
+
+        var entries = local.Read(stream, first, bytes);
+        _freeAt += TimeSpan.FromSeconds(Math.Max(0, entries.Sum(entry => entry.Bytes.Length) - bytes) / ReadBytesPerSecond);
+        return entries;
     }
 }

@@ -11,7 +11,8 @@ internal interface ILogStore : IDisposable
 
     IReadOnlyList<StreamHead> ReadHeads();
 
-    byte[]? ReadCursor(CursorKey key);
+    /// <summary>Returns null if there is no such cursor, and no bytes if it is damaged.</summary>
+    byte[]? ReadCursor(SubscriptionKey key);
 
     /// <summary>
     /// Returns the entries of a stream that end at or after a number, in order, with or without holes between them. It stops after the
@@ -35,14 +36,14 @@ internal interface ILogStore : IDisposable
 /// <param name="Forgotten">Streams to remove with their entries, before anything is added.</param>
 /// <param name="Cursors">Cursors that are new or have changed.</param>
 internal sealed record LogBatch(
-    IReadOnlyList<LogEntry> Entries, IReadOnlyList<StreamHead> Heads, IReadOnlyList<StreamId> Forgotten, IReadOnlyDictionary<CursorKey, byte[]> Cursors);
+    IReadOnlyList<LogEntry> Entries, IReadOnlyList<StreamHead> Heads, IReadOnlyList<StreamId> Forgotten, IReadOnlyDictionary<SubscriptionKey, byte[]> Cursors);
 
 /// <summary>The stored part of a <see cref="LogStream"/>, which explains the fields.</summary>
 internal sealed record StreamHead(
-    StreamId Stream, PeerId? Publisher, ulong Last, Instant FirstAt, Instant LastAt, Instant ForgetAt, ulong Filled, bool IsOwn);
+    StreamId Stream, PeerId? Publisher, ulong Last, Instant FirstAt, Instant LastAt, Instant ForgetAt, ulong Filled, bool IsOwn, bool IsSigned);
 
-/// <summary>The owner of a cursor. The topic of a peer's handler is empty.</summary>
-internal readonly record struct CursorKey(string Node, string Topic, string Name)
+/// <summary>Names a subscription of this node. The topic of a peer's handler is empty.</summary>
+internal readonly record struct SubscriptionKey(string Topic, string Name)
 {
     public override string ToString() => Topic.Length == 0 ? $"'{Name}'" : $"'{Name}' of topic '{Topic}'";
 }

@@ -1,5 +1,3 @@
-using HyperToken.Overlay.Broadcast;
-
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
@@ -18,9 +16,10 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogFil
     /// <param name="mayStore">False for one whose signature is wrong or unchecked.</param>
     public LogStream Add(LogEntry entry, bool mayStore)
     {
-        var stream = catalog.Get(entry.Stream);
-        if (stream.IsSigned is null && entry.Envelopes().First().TryOpenAll(out var messages))
-            Describe(stream, messages[0]);
+        var stream = entry.IsSigned && context.ChecksSignatures ? catalog.GetSigned(entry.Stream) : catalog.Get(entry.Stream);
+        stream.IsSigned ??= entry.IsSigned;
+        if (stream.Additions == 0 && entry.Envelopes().First().TryOpenAll(out var messages))
+            (stream.Publisher, stream.IsOwn) = (messages[0].Origin, stream.IsOwn || messages[0].Origin == context.Self.Id);
         if (!stream.InMemory.TryAdd(entry))
             return stream;
 
@@ -96,11 +95,5 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogFil
         }
 
         return recent;
-    }
-
-    private void Describe(LogStream stream, EnvelopeBody message)
-    {
-        (stream.Publisher, stream.IsSigned) = (message.Origin, message.Proof is not null);
-        stream.IsOwn |= message.Origin == context.Self.Id;
     }
 }

@@ -15,6 +15,9 @@ namespace HyperToken.Overlay.Log;
 /// <param name="IsChunked">Whether it is the latter.</param>
 internal sealed record LogEntry(StreamId Stream, ulong First, ulong Last, Instant At, ReadOnlyMemory<byte> Bytes, bool IsChunked)
 {
+    /// <summary>Whether it has a signature, which may be wrong.</summary>
+    public bool IsSigned => EnvelopeCodec.TrySplit(IsChunked ? Envelopes().First().Bytes : Bytes, out _, out var proof) && proof is not null;
+
     public static LogEntry OfChunks(StreamId stream, ulong number, Instant at, IEnumerable<ReadOnlyMemory<byte>> envelopes) =>
         new(stream, number, number, at, new ChunkList { Envelopes = { envelopes.Select(UnsafeByteOperations.UnsafeWrap) } }.ToByteArray(), IsChunked: true);
 

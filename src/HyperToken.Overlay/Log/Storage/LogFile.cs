@@ -18,7 +18,7 @@ internal sealed class LogFile
     private readonly HashSet<LogStream> _heads = [];
     private readonly HashSet<StreamId> _stored = [];
     private readonly List<StreamId> _forgotten = [];
-    private readonly Dictionary<CursorKey, byte[]> _cursors = [];
+    private readonly Dictionary<SubscriptionKey, byte[]> _cursors = [];
     private List<Action<IOException?>> _waiting = [];
     private long _bytes;
     private Instant _writeAt;
@@ -49,7 +49,7 @@ internal sealed class LogFile
     public DatedNumber LastBefore(LogStream stream, Instant time) => Try(() => _store.LastBefore(stream.Id, time));
 
     /// <summary>Returns false if the store cannot say whether it has the cursor.</summary>
-    public bool TryReadCursor(CursorKey key, out byte[]? cursor)
+    public bool TryReadCursor(SubscriptionKey key, out byte[]? cursor)
     {
         (var isRead, cursor) = Try(() => (true, _store.ReadCursor(key)));
         return isRead;
@@ -75,7 +75,7 @@ internal sealed class LogFile
         WriteSoon();
     }
 
-    public void Save(CursorKey key, byte[] cursor) => _cursors[key] = cursor;
+    public void Save(SubscriptionKey key, byte[] cursor) => _cursors[key] = cursor;
 
     /// <summary>Reports when all changes so far are on disk, or why they are not.</summary>
     public void AfterCommit(Action<IOException?> report)

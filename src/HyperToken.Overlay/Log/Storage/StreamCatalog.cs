@@ -41,9 +41,31 @@ internal sealed class StreamCatalog(LogContext context)
         return _streams[id] = new LogStream(id);
     }
 
+    /// <summary>Returns a stream that is known to be signed. If unsigned messages came first, they were forged, and it begins anew.</summary>
+    public LogStream GetSigned(StreamId id)
+    {
+        if (Find(id) is { IsSigned: false } forged)
+        {
+            context.Counters.Refused++;
+            _streams.Remove(id);
+            Forgotten?.Invoke(forged);
+        }
+
+        var stream = Get(id);
+        stream.IsSigned = true;
+        return stream;
+    }
+
     /// <summary>Whether another peer's word may add a stream. It pushes out nothing, and brings back none that readers have forgotten.</summary>
     public bool Admits(Instant forgetAt) =>
         _streams.Count < MinStreams || (_streams.Count < MaxStreams && forgetAt > context.Now && forgetAt > _forgottenUntil);
+
+    /// <summary>Whether the logs may have forgotten whole streams with messages that a cursor had yet to read.</summary>
+    /// <param name="savedAt">The time at which the cursor was saved.</param>
+    /// <param name="followed">Its streams.</param>
+    public bool MayHaveForgotten(Instant savedAt, IEnumerable<StreamId> followed) =>
+        (All.Count >= MinStreams && savedAt + context.Settings.RememberFor < context.Now)
+        || (All.Count == MaxStreams && (All.All(stream => stream.LastAt > savedAt) || followed.Any(id => Find(id) is null)));
 
     /// <summary>Notes that a stream has come at least as far as a message.</summary>
     public void Extend(LogStream stream, DatedNumber message, Instant forgetAt)
@@ -61,7 +83,7 @@ internal sealed class StreamCatalog(LogContext context)
 
     public void Restore(StreamHead head)
     {
-        var stream = Get(head.Stream);
+        var stream = head.IsSigned ? GetSigned(head.Stream) : Get(head.Stream);
         (stream.Publisher, stream.FirstAt, stream.Filled, stream.IsOwn) = (head.Publisher, head.FirstAt, head.Filled, head.IsOwn);
         Extend(stream, new DatedNumber(head.Last, head.LastAt), head.ForgetAt);
     }
@@ -91,7 +113,7 @@ internal sealed class LogStream(StreamId id)
     /// <summary>Whether this node has published it, perhaps under an earlier key.</summary>
     public bool IsOwn { get; set; }
 
-    /// <summary>Whether its messages are signed, or null before one has arrived.</summary>
+    /// <summary>Whether its messages are signed, or null until one of them, a member or the file has shown that.</summary>
     public bool? IsSigned { get; set; }
 
     public bool IsSaidToBeSigned { get; set; }
@@ -137,7 +159,7 @@ internal sealed class LogStream(StreamId id)
     /// <summary>Counts the messages that arrive as broadcasts.</summary>
     public RecentCount Arrivals { get; } = new();
 
-    public StreamHead ToHead() => new(Id, Publisher, Last, FirstAt, LastAt, ForgetAt, Filled, IsOwn);
+    public StreamHead ToHead() => new(Id, Publisher, Last, FirstAt, LastAt, ForgetAt, Filled, IsOwn, IsSigned == true);
 }
 
 /// <summary>Counts events in this second and the one before.</summary>

@@ -18,7 +18,7 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, LogPartne
     /// <summary>An own cursor that was not saved for this long may belong to a subscription that has ended.</summary>
     private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(5);
 
-    private readonly Dictionary<CursorKey, Kept> _kept = [];
+    private readonly Dictionary<CursorName, Kept> _kept = [];
     private long _bytes;
 
     public bool KeepsAny => _kept.Count > 0;
@@ -88,7 +88,7 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, LogPartne
         if (request.KeepCursor is { } cursor)
             Keep(cursor, from.Contact.Id);
 
-        var found = request.FindCursor is { } name ? _kept.GetValueOrDefault(KeyOf(name))?.Cursor : null;
+        var found = request.FindCursor is { } name ? _kept.GetValueOrDefault(name)?.Cursor : null;
         requests.Answer(from, request, new LogMessage { Kept = new KeptCursor { Cursor = found } });
     }
 
@@ -109,18 +109,18 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, LogPartne
         }
     }
 
-    private static CursorKey KeyOf(CursorName name) => new(name.Node, name.Topic, name.Name);
+    /// <summary>A file belongs to one node, so its cursors hold even if the node's name has changed.</summary>
+    private static SubscriptionKey KeyOf(CursorName name) => new(name.Topic, name.Name);
 
     private bool IsOrphan(Kept kept) =>
         kept.From == context.Self.Id ? context.Now - kept.At > IdleAfter : partners.Find(kept.From) is not { IsSilent: false };
 
     private bool TryOfferLocal(CursorSearch search)
     {
-        var key = KeyOf(search.Name);
-        search.Offer(_kept.GetValueOrDefault(key)?.Cursor);
+        search.Offer(_kept.GetValueOrDefault(search.Name)?.Cursor);
         if (file is null || search.Since != Instant.Never)
             return true;
-        if (!file.TryReadCursor(key, out var bytes))
+        if (!file.TryReadCursor(KeyOf(search.Name), out var bytes))
             return false;
 
         try
@@ -139,7 +139,7 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, LogPartne
 
     private void Keep(Cursor cursor, PeerId from)
     {
-        var key = KeyOf(cursor.Name);
+        var key = cursor.Name;
         if (_kept.TryGetValue(key, out var old) && old.Cursor.Version >= cursor.Version)
             return;
 
@@ -151,7 +151,7 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, LogPartne
             _kept.Remove(oldest);
             _bytes -= dropped.Bytes;
             context.Counters.Dropped++;
-            context.Output.Warn(nameof(MaxCursors), $"This node keeps too many cursors, and drops that of subscription {oldest} on {oldest.Node}.");
+            context.Output.Warn(nameof(MaxCursors), $"This node keeps too many cursors, and drops that of subscription {KeyOf(oldest)} on {oldest.Node}.");
         }
     }
 
@@ -162,9 +162,9 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, LogPartne
 }
 
 /// <summary>The search for the newest copy of a cursor.</summary>
-internal sealed class CursorSearch(CursorKey key)
+internal sealed class CursorSearch(CursorName name)
 {
-    public CursorName Name { get; } = new() { Node = key.Node, Topic = key.Topic, Name = key.Name };
+    public CursorName Name => name;
 
     public Cursor? Best { get; private set; }
 

@@ -6,7 +6,7 @@ namespace HyperToken.Overlay.Log;
 /// Saves one subscription's cursor. Beside each position stands a lease: the subscription delivers no further until it has saved a
 /// longer one. After a crash, the messages between position and lease are therefore the only ones that may come twice.
 /// </summary>
-internal sealed class CursorWriter(LogContext context, CursorKeepers keepers, Cursor found, LogReader reader, DeliveryWindow window)
+internal sealed class CursorWriter(LogContext context, CursorKeepers keepers, Cursor found, LogReader reader, DeliveryWindow window, OpenGaps gaps)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
@@ -61,11 +61,19 @@ internal sealed class CursorWriter(LogContext context, CursorKeepers keepers, Cu
             lease.Asked = Math.Max(lease.Used, wantsMore ? Forecast(track, lease) : 0);
             lease.Granted = Math.Min(lease.Granted, lease.Asked);
             var (read, skipped) = confirmed.GetValueOrDefault(track, track.Position);
-            cursor.Streams.Add(new CursorStream { Stream = track.Stream.Id.ToBytes(), Read = read, Skipped = skipped, Lease = lease.Asked });
+            cursor.Streams.Add(new CursorStream
+            {
+                Stream = track.Stream.Id.ToBytes(),
+                Read = read,
+                Skipped = skipped,
+                Lease = lease.Asked,
+                IsSigned = track.Stream.IsSigned == true,
+            });
         }
 
+        cursor.Gaps.Add(gaps.All.Select(gap => gap.ToSaved()));
         LogPeer[] current = [.. keepers.Current];
-        if (_saved is { } saved && saved.Cursor.Streams.Equals(cursor.Streams) && saved.Keepers.SequenceEqual(current))
+        if (_saved is { } saved && saved.Cursor.Streams.Equals(cursor.Streams) && saved.Cursor.Gaps.Equals(cursor.Gaps) && saved.Keepers.SequenceEqual(current))
             return;
 
         _saving = cursor;

@@ -16,6 +16,12 @@ internal sealed class DeliveryWindow(LogContext context)
 
     public IEnumerable<Delivery> Unconfirmed => _deliveries.Where(delivery => !delivery.IsConfirmed);
 
+    /// <summary>The number of all deliveries so far.</summary>
+    public long Added => Removed + _deliveries.Count;
+
+    /// <summary>The number of deliveries before the oldest unconfirmed one.</summary>
+    public long Removed { get; private set; }
+
     public void Add(Delivery delivery)
     {
         if (_deliveries.Count == 0)
@@ -30,6 +36,7 @@ internal sealed class DeliveryWindow(LogContext context)
         while (_deliveries.TryPeek(out var oldest) && oldest.IsConfirmed)
         {
             _bytes -= _deliveries.Dequeue().Message.Payload.Length;
+            Removed++;
             RestartTimeout();
         }
     }
@@ -58,6 +65,7 @@ internal sealed class DeliveryWindow(LogContext context)
 internal sealed class Delivery(EnvelopeBody message, Instant at, Track track)
 {
     private volatile bool _isConfirmed;
+    private volatile bool _isReturned;
 
     public EnvelopeBody Message => message;
 
@@ -68,6 +76,9 @@ internal sealed class Delivery(EnvelopeBody message, Instant at, Track track)
     public Position Before { get; } = track.Position;
 
     public bool IsConfirmed => _isConfirmed;
+
+    /// <summary>Whether a stopping subscriber has given it back unhandled. Any thread may set this.</summary>
+    public bool IsReturned { get => _isReturned; set => _isReturned = value; }
 
     /// <summary>Any thread may call this. The log notices it in its next <see cref="LogComponent.Advance"/>.</summary>
     public void Confirm() => _isConfirmed = true;

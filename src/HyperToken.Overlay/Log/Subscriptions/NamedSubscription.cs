@@ -5,7 +5,7 @@ namespace HyperToken.Overlay.Log;
 
 /// <summary>Finds its cursor, and from there hands a subscriber the messages that it wants, a bounded number at a time.</summary>
 internal sealed class NamedSubscription(
-    LogContext context, CursorKey key, ReaderStart start, StreamCatalog catalog, CursorKeepers keepers, Func<ReaderStart, Action<LogGap>, LogReader> newReader)
+    LogContext context, SubscriptionKey key, ReaderStart start, StreamCatalog catalog, CursorKeepers keepers, Func<ReaderStart, Action<LogGap>, LogReader> newReader)
 {
     /// <summary>The longest time that an orderly stop takes. It fits into a phase of Akka.NET's shutdown.</summary>
     public static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(4.5);
@@ -13,9 +13,8 @@ internal sealed class NamedSubscription(
     /// <summary>The part of it in which the subscriber may still confirm.</summary>
     public static readonly TimeSpan DrainLimit = TimeSpan.FromSeconds(3);
 
-    private readonly CursorSearch _search = new(key);
+    private readonly CursorSearch _search = new(new CursorName { Node = context.Settings.NodeName, Topic = key.Topic, Name = key.Name });
     private readonly DeliveryWindow _window = new(context);
-    private readonly Queue<LogGap> _unreported = [];
     private CursorWriter? _cursor;
     private (LogEntry Entry, EnvelopeBody[]? Messages)? _opened;
     private Instant _stoppedAt = Instant.Never;
@@ -24,7 +23,7 @@ internal sealed class NamedSubscription(
     private bool _hasMore;
     private long _gaps;
 
-    public CursorKey Key => key;
+    public SubscriptionKey Key => key;
 
     /// <summary>Null until the search for the cursor has ended.</summary>
     public LogReader? Reader { get; private set; }
@@ -41,6 +40,8 @@ internal sealed class NamedSubscription(
 
     public Instant NextDeadline => _hasMore ? Instant.Zero : _cursor?.NextDeadline ?? Instant.Never;
 
+    private OpenGaps Gaps => field ??= new OpenGaps(context, _window);
+
     private bool IsDelivering => Subscriber is not null && !IsStopping;
 
     /// <summary>Sets the subscriber. It gets the unconfirmed messages of the one before, which it replaces.</summary>
@@ -49,6 +50,7 @@ internal sealed class NamedSubscription(
         Detach();
         (Subscriber, _stoppedAt, _isAnnounced, _isDrained) = (subscriber, Instant.Never, false, false);
         _window.RestartTimeout();
+        Gaps.Repeat(subscriber);
         Repeat(subscriber);
     }
 
@@ -59,7 +61,18 @@ internal sealed class NamedSubscription(
     }
 
     /// <summary>Delivers no more, waits for the open confirmations, and saves the cursor.</summary>
-    public void Stop() => _stoppedAt = Instant.Min(_stoppedAt, context.Now);
+    public void Stop()
+    {
+        _stoppedAt = Instant.Min(_stoppedAt, context.Now);
+        Subscriber?.OnStopping();
+    }
+
+    /// <summary>Saves the cursor at once, because the log is about to close.</summary>
+    public void SaveLast()
+    {
+        _cursor?.Overtake();
+        _cursor?.Advance(wantsMore: false);
+    }
 
     public void Advance()
     {
@@ -67,6 +80,9 @@ internal sealed class NamedSubscription(
             Begin();
 
         _window.RemoveConfirmed();
+        if (Subscriber is not null)
+            Gaps.RemoveHeard(isEnding: IsStopping);
+
         _hasMore = false;
         if (IsStopping)
         {
@@ -102,15 +118,17 @@ internal sealed class NamedSubscription(
 
     private void Begin()
     {
-        var cursor = _search.Best ?? new Cursor { Name = _search.Name, Since = start.Since.Micros, Created = start.CreatedAt.Micros };
+        var cursor = _search.Best?.Clone() ?? new Cursor { Since = start.Since.Micros, Created = start.CreatedAt.Micros };
+        var isIncomplete = _search.Best is null ? _search.IsDamaged : catalog.MayHaveForgotten(new Instant(cursor.Saved), cursor.Streams.Select(saved => saved.Stream.ToStream()));
+        cursor.Name = _search.Name;
 
         // After the clock was set back, new messages would look older than the subscription.
         start = cursor.Saved > context.Now.Micros ? default : new ReaderStart(new Instant(cursor.Since), new Instant(cursor.Created));
         Reader = newReader(start, OnGap);
-        _cursor = new CursorWriter(context, keepers, cursor, Reader, _window);
+        _cursor = new CursorWriter(context, keepers, cursor, Reader, _window, Gaps);
         foreach (var saved in cursor.Streams)
         {
-            var stream = catalog.Get(saved.Stream.ToStream());
+            var stream = saved.IsSigned ? catalog.GetSigned(saved.Stream.ToStream()) : catalog.Get(saved.Stream.ToStream());
             if (stream.Last < saved.Read || stream.Version == 0)
                 catalog.Extend(stream, new DatedNumber(saved.Read, new Instant(cursor.Saved)), context.Now + context.Settings.RememberFor);
 
@@ -120,9 +138,10 @@ internal sealed class NamedSubscription(
             _cursor.LeaseOf(track).Used = saved.Lease;
         }
 
-        var mayLackStreams = catalog.All.Count >= StreamCatalog.MinStreams && new Instant(cursor.Saved) + context.Settings.RememberFor < context.Now;
-        if (_search.Best is null ? _search.IsDamaged : mayLackStreams)
-            OnGap(new LogGap(Publisher: null, First: 0, Last: 0));
+        foreach (var gap in cursor.Gaps)
+            OnGap(LogGap.Of(gap));
+        if (isIncomplete)
+            OnGap(LogGap.Unknown);
     }
 
     private void Deliver(ILogSubscriber subscriber, CursorWriter cursor, LogReader reader)
@@ -131,9 +150,6 @@ internal sealed class NamedSubscription(
             subscriber.OnBegun(isNew: _search.Best is null);
 
         _isAnnounced = true;
-        while (_unreported.TryDequeue(out var gap))
-            subscriber.OnGap(gap);
-
         if (subscriber.MayLoseMessages && _window.TakeTimeout())
         {
             context.Output.Warn($"{key}", $"Subscription {key} has not confirmed a message in time, and gets it again. Does the subscriber call Confirm()?");
@@ -142,8 +158,8 @@ internal sealed class NamedSubscription(
 
         for (var budget = LogComponent.EntriesPerTurn; _window.HasRoom && reader.Peek() is var (track, entry); budget--)
         {
-            _hasMore = budget == 0;
-            if (_hasMore)
+            _hasMore |= budget == 0;
+            if (budget == 0)
                 return;
 
             if (!ReferenceEquals(_opened?.Entry, entry))
@@ -173,7 +189,7 @@ internal sealed class NamedSubscription(
 
                 var delivery = new Delivery(message, at, track);
                 _window.Add(delivery);
-                subscriber.Deliver(delivery, mayBeRepeated: message.Sequence <= lease.Used);
+                Hand(delivery, subscriber, mayBeRepeated: message.Sequence <= lease.Used);
                 lease.Used = Math.Max(lease.Used, message.Sequence);
             }
 
@@ -187,23 +203,41 @@ internal sealed class NamedSubscription(
     private void Repeat(ILogSubscriber subscriber)
     {
         foreach (var delivery in _window.Unconfirmed)
-            subscriber.Deliver(delivery, mayBeRepeated: true);
+        {
+            delivery.IsReturned = false;
+            Hand(delivery, subscriber, mayBeRepeated: true);
+        }
+    }
+
+    /// <summary>A message that the subscriber cannot read is a gap. It would hold up all later ones otherwise.</summary>
+    private void Hand(Delivery delivery, ILogSubscriber subscriber, bool mayBeRepeated)
+    {
+        if (subscriber.TryDeliver(delivery, mayBeRepeated))
+            return;
+
+        OnGap(new LogGap(delivery.Message.Origin, delivery.Message.Sequence, delivery.Message.Sequence, IsUnreadable: true));
+        delivery.Confirm();
+        _hasMore = true;
     }
 
     private void OnGap(LogGap gap)
     {
         _gaps++;
+        Gaps.Add(gap, Subscriber);
+        if (gap.IsUnreadable)
+            return;
+
         var lost = gap.Last == 0 ? "an unknown number of broadcasts" : $"broadcasts {gap.First} to {gap.Last} of {gap.Publisher?.ShortId ?? "a publisher"}";
         context.Output.Warn($"gap {key}", $"Subscription {key} has missed {lost}, which no peer keeps any more. A file keeps them longer: see hypertoken.log.");
-        if (Subscriber is not null)
-            Subscriber.OnGap(gap);
-        else if (_unreported.Count < StreamCatalog.MaxStreams)
-            _unreported.Enqueue(gap);
     }
 
     private bool TryEnd()
     {
-        var isDrained = Subscriber is null || !_window.Unconfirmed.Any() || context.Now >= _stoppedAt + DrainLimit;
+        var open = Subscriber is null ? 0 : _window.Unconfirmed.Count(delivery => !delivery.IsReturned);
+        var isDrained = open == 0 || context.Now >= _stoppedAt + DrainLimit;
+        if (isDrained && !_isDrained && open > 0)
+            context.Output.Warn($"stop {key}", $"Subscription {key} stops with {open} unconfirmed messages, which will come again. Lower hypertoken.log.max-unconfirmed for slow subscribers.");
+
         if (isDrained && !_isDrained)
             _cursor?.Overtake();
         else if (isDrained)
@@ -226,9 +260,13 @@ internal interface ILogSubscriber
     /// <summary>The cursor is saved, so the subscription survives a crash from now on.</summary>
     void OnBegun(bool isNew);
 
-    void Deliver(Delivery delivery, bool mayBeRepeated);
+    /// <summary>Returns false if this node cannot read the message.</summary>
+    bool TryDeliver(Delivery delivery, bool mayBeRepeated);
 
     void OnGap(LogGap gap);
+
+    /// <summary>The subscription waits for open confirmations, so the subscriber should begin nothing new.</summary>
+    void OnStopping();
 
     /// <summary>Nothing more will come.</summary>
     void OnEnded();

@@ -1,0 +1,37 @@
+using HyperToken.Overlay.Log;
+using HyperToken.Peers;
+
+namespace HyperToken.Inspection;
+
+/// <summary>Shows a peer's named subscriptions and its log file.</summary>
+internal sealed class LogQuery(HyperTokenPeer peer) : IInspectionQuery
+{
+    public string Name => "log";
+
+    public string Does => "how far its named subscriptions are behind, and the state of its log file";
+
+    public async Task<object> AnswerAsync(string argument, CancellationToken stop) => argument.Length == 0
+        ? LogView.Of(await peer.InspectAsync().ConfigureAwait(false), peer.Log.Context.Settings.NodeName)
+        : throw new InspectionException($"'{Name}' takes nothing more, and '{argument}' was given.");
+}
+
+/// <summary>The answer to <c>log</c>. <see cref="LogReport"/> explains the fields.</summary>
+internal sealed record LogView(
+    string Id, string? NodeName, bool IsNameTaken, long? FileBytes, string? FileFailure, IReadOnlyList<SubscriptionView> Subscriptions, LogCounters Counters)
+{
+    public static LogView Of(PeerReport report, string nodeName)
+    {
+        var log = report.Log;
+        return new LogView(
+            report.Self.Id.ToString(), nodeName.Length > 0 ? nodeName : null, log.HasTwin, log.FileBytes, log.FileFailure,
+            [.. log.Subscriptions.Select(SubscriptionView.Of)], log.Counters);
+    }
+}
+
+/// <summary>Shows a named subscription. <see cref="SubscriptionReport"/> explains the fields.</summary>
+internal sealed record SubscriptionView(string Name, string? Topic, string State, long Behind, double DelayMs, int Unconfirmed, long Gaps)
+{
+    public static SubscriptionView Of(SubscriptionReport report) => new(
+        report.Name, report.Topic.Length > 0 ? report.Topic : null, Words.Of(report.State), report.Behind, Math.Round(report.Delay.TotalMilliseconds),
+        report.Unconfirmed, report.Gaps);
+}

@@ -1,0 +1,63 @@
+using Akka.Streams.Dsl;
+using HyperToken.Node.Reporting;
+using HyperToken.Node.Streams;
+using HyperToken.Overlay.Broadcast;
+
+namespace HyperToken.Node.MessageLog;
+
+/// <summary>Prints the broadcasts of a named subscription, and confirms each when standard output has taken it.</summary>
+internal sealed class PrintedSubscription(string name, SubscriptionStart start)
+{
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
+
+    /// <summary>Subscribes until the peer stops. The task ends when the subscription has begun.</summary>
+    /// <param name="peer">The peer.</param>
+    /// <param name="output">Standard output.</param>
+    /// <param name="eventsOf">Returns the events that a message is printed as.</param>
+    public async Task BeginAsync(HyperTokenPeer peer, EventWriter output, Func<Confirmable<EnvelopeBody>, ProgramEvent[]> eventsOf)
+    {
+        try
+        {
+            await peer.NamedSource(name, start, gap => output.Report(new GapEvent(gap.Publisher?.ToString(), gap.Count)))
+                .To(Sink.ForEachAsync<Confirmable<EnvelopeBody>>(parallelism: 1, message => PrintAsync(message, eventsOf(message), peer, output)))
+                .Run(peer.Extension.Materializer);
+            output.Report(new SubscribedEvent(name));
+        }
+        catch (PeerUnavailableException)
+        {
+            // The peer has stopped before the subscription began, and reports that itself.
+        }
+    }
+
+    private async Task PrintAsync(Confirmable<EnvelopeBody> message, ProgramEvent[] events, HyperTokenPeer peer, EventWriter output)
+    {
+        foreach (var line in events.SelectMany(output.LinesOf))
+        {
+            while (await StandardStreams.WriteOutputAsync(line) is { } failure)
+            {
+                if (peer.Stopped.IsCancellationRequested)
+                    return;
+
+                peer.Extension.Limits.WarnOf(nameof(PrintedSubscription), $"Subscription '{name}' waits, because standard output cannot be written: {failure}.");
+                await Task.Delay(RetryAfter);
+            }
+        }
+
+        if (!StandardStreams.OutputClosed.IsCancellationRequested)
+            message.Confirm();
+    }
+}
+
+/// <summary>The subscription has saved its cursor, so it misses nothing from now on.</summary>
+internal sealed record SubscribedEvent(string Name) : ProgramEvent("subscribed")
+{
+    public override IEnumerable<string> ToLines() => [$"subscribed as {Name}"];
+}
+
+/// <summary>The subscription has missed broadcasts that no peer keeps any more.</summary>
+/// <param name="From">Their publisher, if that is known.</param>
+/// <param name="Count">Their number, if that is known.</param>
+internal sealed record GapEvent(string? From, long? Count) : ProgramEvent("gap")
+{
+    public override IEnumerable<string> ToLines() => [$"gap: nobody keeps {(Count is { } count ? $"{count}" : "some")} of the broadcasts{(From is null ? "" : $" of {From[..8]}")} any more"];
+}

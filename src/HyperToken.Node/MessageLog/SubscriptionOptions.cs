@@ -1,0 +1,37 @@
+using System.CommandLine;
+using HyperToken.Log;
+using HyperToken.Node.CommandLine;
+using HyperToken.Node.Reporting;
+
+namespace HyperToken.Node.MessageLog;
+
+/// <summary>The options of <c>peer</c> for a named subscription.</summary>
+internal sealed class SubscriptionOptions
+{
+    private readonly Option<string?> _name = new("--subscription")
+    {
+        Description = "Print broadcasts from where the last run with this name has stopped. It keeps its place in --message-log, or with the other nodes of --cluster",
+        HelpName = "NAME",
+    };
+
+    private readonly Option<string?> _since = SinceOption.Create("Where --subscription begins the first time, if not now");
+
+    public SubscriptionOptions()
+    {
+        _since.Needs(_name, "--since needs --subscription NAME");
+        _name.Validators.Add(result =>
+        {
+            if (result.GetValue(_name) is { Length: 0 or > LogSubscriber.MaxNameLength } name)
+                result.AddError($"--subscription is '{Printable.Of(name)}'; allowed: 1 to {LogSubscriber.MaxNameLength} characters");
+        });
+    }
+
+    public Option[] All => [_name, _since];
+
+    /// <summary>Returns the subscription that the options ask for, or null.</summary>
+    public PrintedSubscription? Read(ParseResult parsed) =>
+        parsed.GetValue(_name) is { } name ? new PrintedSubscription(name, StartAt(SinceOption.TryParse(parsed.GetValue(_since), DateTimeOffset.UtcNow))) : null;
+
+    private static SubscriptionStart StartAt(DateTimeOffset? since) =>
+        since is not { } time ? SubscriptionStart.Now : time > DateTimeOffset.UnixEpoch ? SubscriptionStart.At(time) : SubscriptionStart.Beginning;
+}

@@ -1,0 +1,68 @@
+using Google.Protobuf;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>Messages that nobody keeps any more, or that this node cannot read. The numbers are 0 if not even those are known.</summary>
+internal sealed record LogGap(PeerId? Publisher, ulong First, ulong Last, bool IsUnreadable = false)
+{
+    public static readonly LogGap Unknown = new(Publisher: null, First: 0, Last: 0);
+
+    public static LogGap Of(CursorGap saved) => new(saved.Publisher.IsEmpty ? null : new PeerId(saved.Publisher.Span), saved.First, saved.Last, saved.IsUnreadable);
+
+    public CursorGap ToSaved() => new() { Publisher = ByteString.CopyFrom(Publisher?.ToByteArray() ?? []), First = First, Last = Last, IsUnreadable = IsUnreadable };
+}
+
+/// <summary>
+/// The gaps that a subscriber may not have heard of. They are saved with the cursor, so that a crash hides none. Nobody confirms a gap: it
+/// counts as heard a moment after the subscriber has confirmed all messages that came before it.
+/// </summary>
+internal sealed class OpenGaps(LogContext context, DeliveryWindow window)
+{
+    private static readonly TimeSpan Moment = TimeSpan.FromSeconds(1);
+
+    private readonly List<OpenGap> _open = [];
+
+    public IEnumerable<LogGap> All => _open.Select(each => each.Gap);
+
+    /// <summary>Notes a gap, and reports it if there is a subscriber.</summary>
+    public void Add(LogGap gap, ILogSubscriber? subscriber)
+    {
+        if (_open.Count == LogFrame.MaxGaps)
+            _open[^1] = new OpenGap(LogGap.Unknown, window.Added);
+        else
+            _open.Add(new OpenGap(gap, window.Added));
+
+        subscriber?.OnGap(gap);
+    }
+
+    /// <summary>Reports all of them to a new subscriber, ahead of any message.</summary>
+    public void Repeat(ILogSubscriber subscriber)
+    {
+        foreach (var open in _open)
+        {
+            open.ReachedAt = Instant.Never;
+            subscriber.OnGap(open.Gap);
+        }
+    }
+
+    /// <summary>Forgets the gaps that the subscriber has heard of. Call it only while there is one.</summary>
+    /// <param name="isEnding">Whether the subscription ends in order, and cannot wait a moment.</param>
+    public void RemoveHeard(bool isEnding)
+    {
+        if (_open.Count == 0)
+            return;
+
+        foreach (var open in _open.Where(each => window.Removed >= each.MessagesBefore))
+            open.ReachedAt = Instant.Min(open.ReachedAt, context.Now);
+
+        _open.RemoveAll(open => open.ReachedAt + (isEnding ? TimeSpan.Zero : Moment) <= context.Now);
+    }
+
+    private sealed record OpenGap(LogGap Gap, long MessagesBefore)
+    {
+        public Instant ReachedAt { get; set; } = Instant.Never;
+    }
+}
