@@ -17,7 +17,7 @@ internal sealed class LinkModel
     private readonly ulong _slowBelow;
     private readonly long _slowPercent;
     private readonly bool _isPerLink;
-    private readonly ILatencySource _latency;
+    private readonly ILatencyDistribution _latency;
     private readonly Partition? _partition;
     private ulong _lossBelow;
 
@@ -37,9 +37,9 @@ internal sealed class LinkModel
         _partition = options.Partition is null ? null : new Partition(options.Partition, options.Seed);
         _latency = options.Latency switch
         {
-            UniformLatency uniform => new UniformSource(uniform),
-            LogNormalLatency logNormal => new LogNormalSource(logNormal),
-            RegionLatency regions => new RegionSource(regions, options.Seed),
+            UniformLatency uniform => new UniformDistribution(uniform),
+            LogNormalLatency logNormal => new LogNormalDistribution(logNormal),
+            RegionLatency regions => new RegionDistribution(regions, options.Seed),
             _ => throw new ArgumentException($"The latency {options.Latency} is not supported.", nameof(options)),
         };
     }

@@ -4,7 +4,7 @@ using HyperToken.Simulation.Options;
 namespace HyperToken.Simulation.Network;
 
 /// <summary>A distribution of latencies, which may depend on the two peers.</summary>
-internal interface ILatencySource
+internal interface ILatencyDistribution
 {
     /// <summary>The shortest latency in microseconds, at least 1,000.</summary>
     long MinMicros { get; }
@@ -16,12 +16,12 @@ internal interface ILatencySource
     long Micros(int sender, int receiver, ulong bits);
 }
 
-/// <summary>The source for <see cref="UniformLatency"/>.</summary>
-internal sealed class UniformSource : ILatencySource
+/// <summary>The distribution for <see cref="UniformLatency"/>.</summary>
+internal sealed class UniformDistribution : ILatencyDistribution
 {
     private readonly long _width;
 
-    public UniformSource(UniformLatency options)
+    public UniformDistribution(UniformLatency options)
     {
         MinMicros = (long)options.Min.TotalMicroseconds;
         _width = (long)options.Max.TotalMicroseconds - MinMicros + 1;
@@ -32,14 +32,14 @@ internal sealed class UniformSource : ILatencySource
     public long Micros(int sender, int receiver, ulong bits) => MinMicros + Draw.Below(bits, _width);
 }
 
-/// <summary>The source for <see cref="LogNormalLatency"/>.</summary>
-internal sealed class LogNormalSource : ILatencySource
+/// <summary>The distribution for <see cref="LogNormalLatency"/>.</summary>
+internal sealed class LogNormalDistribution : ILatencyDistribution
 {
     private const long Shortest = 1_000;
     private const long Longest = 60_000_000;
     private readonly Quantiles _quantiles;
 
-    public LogNormalSource(LogNormalLatency options) =>
+    public LogNormalDistribution(LogNormalLatency options) =>
         _quantiles = Quantiles.LogNormal(options.Median.TotalMicroseconds, options.Sigma, Shortest, Longest);
 
     public long MinMicros => _quantiles.At(0);
@@ -48,15 +48,15 @@ internal sealed class LogNormalSource : ILatencySource
 }
 
 /// <summary>
-/// The source for <see cref="RegionLatency"/>. Links between the same two regions vary by up to 10 % in either direction.
+/// The distribution for <see cref="RegionLatency"/>. Links between the same two regions vary by up to 10 % in either direction.
 /// </summary>
-internal sealed class RegionSource : ILatencySource
+internal sealed class RegionDistribution : ILatencyDistribution
 {
     private readonly ulong _seed;
     private readonly long[,] _micros;
     private readonly int _regions;
 
-    public RegionSource(RegionLatency options, ulong seed)
+    public RegionDistribution(RegionLatency options, ulong seed)
     {
         _seed = seed ^ Draw.Salt("region");
         _regions = options.Regions.Count;
