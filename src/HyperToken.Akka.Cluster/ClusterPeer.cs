@@ -80,16 +80,21 @@ public sealed class ClusterPeer : IAsyncDisposable
             throw new InvalidOperationException($"{system.Name} is no node of a cluster: set akka.actor.provider = cluster.");
 
         RemoteLinkSerializer.Register(system);
+        var port = (options.Settings ?? system.HyperToken().Settings).Link.ClusterPort;
+        var direct = port is null ? null : new DirectLinks(system);
         var peer = await system.HyperToken().StartPeerAsync(options with
         {
             Address = MemberAddress.Join(options.Address, node.Provider.DefaultAddress),
-            Dialler = (handshake, settings) => new RemoteDialler(node, handshake, settings),
+            Dialler = (authentication, settings) => new RemoteDialler(node, authentication, settings, direct),
             DelaysAcks = true,
             Cluster = new AkkaCluster(system),
         }).ConfigureAwait(false);
+        if (direct is not null)
+            await direct.StartAsync(peer, port!.Value).ConfigureAwait(false);
+
         try
         {
-            system.ActorOf(Props.Create<RemoteListener>(peer).WithDeploy(Deploy.Local), RemoteListener.Name);
+            system.ActorOf(Props.Create<RemoteListener>(peer, direct).WithDeploy(Deploy.Local), RemoteListener.Name);
             return peer;
         }
         catch (InvalidActorNameException taken)

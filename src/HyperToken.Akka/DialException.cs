@@ -19,6 +19,6 @@ public sealed class DialException : Exception
     /// <summary>Whether another peer answered that runs with this peer's key.</summary>
     public bool IsTwin { get; internal init; }
 
-    /// <summary>Whether the other side answered, but TLS failed: mostly because of its certificate.</summary>
-    internal bool IsTlsFailure { get; init; }
+    /// <summary>Whether the other side answered, but encryption has failed or is missing. That stays so until an operator mends it.</summary>
+    internal bool NeedsOperator { get; init; }
 }

@@ -123,9 +123,12 @@ public sealed class HyperTokenExtension : IExtension
 
         var delaysAcks = options.DelaysAcks && AckPolicy.Suits(settings.Publish);
         settings = settings with { Peer = settings.Peer.For(contact) with { DelaysAcks = delaysAcks, HasLogFile = settings.Log.Path is not null } };
-        var memory = new PeerMemory(contact, settings, new LogHost(this, contact, settings, options.Cluster));
+        var memory = new PeerMemory(contact, settings, new LogHost(this, contact, settings, options.Cluster))
+        {
+            Authentication = keys is null ? null : new PeerAuthentication(keys, settings),
+        };
         var seed = options.RandomSeed ?? BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8));
-        var blueprint = new PeerBlueprint(contact, keys, Diallers(options, keys, settings, memory), settings, seed, options.Observer, Network, Clock, Materializer, memory)
+        var blueprint = new PeerBlueprint(contact, keys, Diallers(options, memory.Authentication, settings.Link), settings, seed, options.Observer, Network, Clock, Materializer, memory)
         {
             ClaimFile = await ReadClaimsAsync(options, settings, memory).ConfigureAwait(false),
         };
@@ -181,13 +184,13 @@ public sealed class HyperTokenExtension : IExtension
     private static PlanSet AbilitiesOf(HyperTokenSettings settings) =>
         settings.Peer.Signatures == SignaturePolicy.Off ? PlanSet.All & ~PlanSet.Signatures : PlanSet.All;
 
-    private static IReadOnlyList<IDialler> Diallers(PeerOptions options, KeyPair? keys, HyperTokenSettings settings, PeerMemory memory)
+    private static IReadOnlyList<IDialler> Diallers(PeerOptions options, PeerAuthentication? authentication, LinkSettings settings)
     {
-        if (keys is null)
+        if (authentication is null)
             return [];
 
-        var sockets = new WebSocketDialler(keys, memory.Challenges, settings);
-        return options.Dialler?.Invoke(new ChannelHandshake(keys, memory.Challenges, settings), settings.Link) is { } other ? [other, sockets] : [sockets];
+        var urls = new UrlDialler(authentication, settings);
+        return options.Dialler?.Invoke(authentication, settings) is { } other ? [other, urls] : [urls];
     }
 
     /// <summary>Makes a key and returns the id that belongs to it.</summary>

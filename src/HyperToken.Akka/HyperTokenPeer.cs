@@ -2,8 +2,6 @@ using Akka.Actor;
 using HyperToken.Configuration;
 using HyperToken.Inspection;
 using HyperToken.Links;
-using HyperToken.Links.Channels;
-using HyperToken.Links.Sockets;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Peer;
@@ -63,7 +61,7 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     public CancellationToken Stopped => _stopped;
 
     /// <summary>Proves the peer's id to those who connect. Only a peer with <see cref="Keys"/> can.</summary>
-    internal ChannelHandshake Handshake => new(Keys!, _memory.Challenges, Settings);
+    internal PeerAuthentication Authentication => _memory.Authentication!;
 
     /// <summary>Why the peer has not reached the network it should join; null if it has, or was given none.</summary>
     internal string? Obstacle { get; set; }
@@ -166,19 +164,6 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
         lock (_lock)
             return _leaving = _leaving.IsCompleted ? LeaveOnceAsync(wait) : _leaving;
     }
-
-    /// <summary>Accepts a connection that another peer has opened, and closes it when this peer stops.</summary>
-    /// <param name="channel">The connection.</param>
-    /// <param name="proven">The id that the other side has proven.</param>
-    internal void Accept(IByteChannel channel, PeerId proven)
-    {
-        Actor.Tell(new TransportActor.InboundChannel(channel, proven), ActorRefs.NoSender);
-        if (_stopped.IsCancellationRequested)
-            channel.Finish();
-    }
-
-    /// <summary>Says goodbye over a connection that <see cref="Accept"/> was given, and closes it: the server that holds it is about to stop.</summary>
-    internal void HangUp(IByteChannel channel) => Actor.Tell(new TransportActor.HangUp(channel), ActorRefs.NoSender);
 
     private bool IsLinkedToOtherSystems =>
         Extension.Network.TryFind(Id, out var endpoint) && endpoint.Open.Any(open => open is StreamLink { IsWithinSystem: false });

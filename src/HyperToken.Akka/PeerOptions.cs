@@ -1,6 +1,5 @@
 using HyperToken.Configuration;
 using HyperToken.Links;
-using HyperToken.Links.Sockets;
 using HyperToken.Log;
 using HyperToken.Overlay.Identity;
 using HyperToken.Peers;
@@ -29,7 +28,7 @@ public sealed record PeerOptions
     public HyperTokenSettings? Settings { get; init; }
 
     /// <summary>Makes what connects to peers at other addresses than WebSockets have.</summary>
-    internal Func<ChannelHandshake, LinkSettings, IDialler>? Dialler { get; init; }
+    internal Func<PeerAuthentication, LinkSettings, IDialler>? Dialler { get; init; }
 
     /// <summary>The random seed of the peer's decisions, for runs that can be repeated. By default, each peer gets its own.</summary>
     public ulong? RandomSeed { get; init; }

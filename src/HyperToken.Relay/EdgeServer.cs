@@ -1,4 +1,5 @@
 using System.Net;
+using HyperToken.Relay.Overlay;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
@@ -12,11 +13,14 @@ using Microsoft.Extensions.Hosting;
 
 namespace HyperToken.Relay;
 
-/// <summary>Serves WebSockets on one port, and lets one method answer every request.</summary>
+/// <summary>Serves HTTP, WebSockets and the TLS of peers on one port, and lets one method answer every request.</summary>
 internal sealed class EdgeServer : IAsyncDisposable
 {
     private static readonly TimeSpan HeadersTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>Kestrel's own limit for the handshake of HTTPS.</summary>
+    private static readonly TimeSpan HttpsTimeout = TimeSpan.FromSeconds(10);
     private readonly WebApplication _server;
 
     private EdgeServer(WebApplication server, IPEndPoint endpoint) => (_server, Endpoint) = (server, endpoint);
@@ -27,10 +31,11 @@ internal sealed class EdgeServer : IAsyncDisposable
     /// <summary>Opens the port.</summary>
     /// <param name="endpoint">Where to listen. With port 0 the system chooses a free port.</param>
     /// <param name="answer">Answers every request.</param>
+    /// <param name="peers">Accepts the connections of peers that begin with their own TLS.</param>
     /// <param name="turnedAway">Called for every connection that is closed because of the <see cref="FileLimit"/>.</param>
-    /// <param name="certificate">The certificate for TLS; null if connections are not encrypted.</param>
+    /// <param name="certificate">The certificate for HTTPS; null for HTTP.</param>
     /// <exception cref="IOException">The port is in use, or the address does not belong to this machine.</exception>
-    public static async Task<EdgeServer> StartAsync(IPEndPoint endpoint, RequestDelegate answer, Action turnedAway, CertificateFiles? certificate = null)
+    public static async Task<EdgeServer> StartAsync(IPEndPoint endpoint, RequestDelegate answer, ConnectionDelegate peers, Action turnedAway, CertificateFiles? certificate = null)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = StopTimeout);
@@ -45,6 +50,7 @@ internal sealed class EdgeServer : IAsyncDisposable
             kestrel.Listen(endpoint, listen =>
             {
                 listen.Protocols = HttpProtocols.Http1;
+                listen.Use(web => new PeerTlsFilter(peers, web, certificate is null ? kestrel.Limits.KeepAliveTimeout : HttpsTimeout).OnConnectionAsync);
                 if (certificate is not null)
                     listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(certificate.Current) });
             });

@@ -4,6 +4,7 @@ using HyperToken.Benchmarks;
 using HyperToken.Benchmarks.Cluster;
 using HyperToken.Benchmarks.Crowded;
 using HyperToken.Benchmarks.CutOff;
+using HyperToken.Benchmarks.Encryption;
 using HyperToken.Benchmarks.Large;
 using HyperToken.Benchmarks.Live;
 using HyperToken.Benchmarks.Log;
@@ -30,6 +31,8 @@ switch (args)
         return await ClusterRun.RunAsync(args[1..]);
     case ["log"] or ["log", _]:
         return await LogRun.RunAsync(args.ElementAtOrDefault(1));
+    case ["encryption"]:
+        return await EncryptionRun.RunAsync();
     case ["catch-up"]:
         return await CatchUpRun.RunAsync();
     case [CatchUpRun.ReturningVerb, var seed, var count] when int.TryParse(count, out var expected):

@@ -36,6 +36,7 @@ internal static class Usage
               steady [NUMBERS]           what a delivery costs at a steady rate
               large [OPTIONS]            large messages between peers that are linked by WebSocket: whether all arrive, how fast, and the memory they take
               cluster [OPTIONS]          topics in an Akka cluster, beside Akka.NET's DistributedPubSub on the same nodes
+              encryption                 encrypted links beside plain ones: deliveries, and the cost of opening one
               log [NATS-SERVER]          the cost of log files; with the path of nats-server, beside JetStream
               catch-up                   a node comes back to a million messages: its time and memory, and the latency of the others
               crowded [CLIENTS]          the memory of a relay while clients join and leave at once (CLIENTS: {CrowdedRun.DefaultClients})

@@ -15,14 +15,26 @@ internal sealed partial class LoadBalancer : IDisposable
     /// <param name="program">Which of the two.</param>
     /// <param name="port">Its port. The relays have the next ones.</param>
     public LoadBalancer(string program, int port)
+        : this(program, port, ExampleOf(program))
+    {
+    }
+
+    private LoadBalancer(string program, int port, string example)
     {
         _port = port;
-        var example = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, $"{program}.conf"));
         var settings = ExamplePort().Replace(example, match => (port + int.Parse(match.ValueSpan, CultureInfo.InvariantCulture) - 3000).ToString(CultureInfo.InvariantCulture));
         var file = Path.Combine(_folder, "settings");
         File.WriteAllText(file, program == "nginx" ? $"daemon off; error_log stderr; pid {_folder}/pid; events {{}} http {{ access_log off; {settings} }}" : settings);
         _process = Process.Start(program, program == "nginx" ? ["-c", file] : ["-db", "-f", file]);
     }
+
+    /// <summary>Starts nginx in front of one peer, which listens at the next port.</summary>
+    public static LoadBalancer BeforePeer(int port) => new("nginx", port, """
+        server {
+            listen 127.0.0.1:3000;
+            location / { proxy_pass http://127.0.0.1:3001; proxy_http_version 1.1; proxy_set_header Upgrade $http_upgrade; proxy_set_header Connection upgrade; }
+        }
+        """);
 
     /// <summary>Waits until it can be connected to.</summary>
     public Task ReadyAsync() => Patience.UntilAsync(
@@ -48,6 +60,8 @@ internal sealed partial class LoadBalancer : IDisposable
         _process.Dispose();
         Directory.Delete(_folder, recursive: true);
     }
+
+    private static string ExampleOf(string program) => File.ReadAllText(Path.Combine(AppContext.BaseDirectory, $"{program}.conf"));
 
     [GeneratedRegex(@"(?<=:|listen )300\d")]
     private static partial Regex ExamplePort();

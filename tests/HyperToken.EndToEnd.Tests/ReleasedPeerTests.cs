@@ -8,7 +8,7 @@ using Xunit.Abstractions;
 
 namespace HyperToken.EndToEnd.Tests;
 
-/// <summary>Today's peers send packs. Released peers know none, and must still hear and pass on every message.</summary>
+/// <summary>Today's peers send packs and encrypt. Released peers know neither, and must still hear and pass on every message.</summary>
 public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
 {
     /// <summary>More lines than a link queues frames, so that unpacked packs and their acknowledgements could overflow it.</summary>
@@ -39,6 +39,40 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
         await AssertNoneRefusedOrHeardAgainAsync(first, second, released);
     }
 
+    [ReleasedFact("nginx")]
+    public async Task Peers_of_all_versions_should_be_one_network_behind_nginx_and_after_one_has_gone_back()
+    {
+        var port = Ports.FreeInARow(5);
+        using var beforeToday = LoadBalancer.BeforePeer(port);
+        using var beforeReleased = LoadBalancer.BeforePeer(port + 2);
+        await Task.WhenAll(beforeToday.ReadyAsync(), beforeReleased.ReadyAsync());
+        var first = Start(Today, Listen);
+        string[] join = ["--join", await ReportedAsync(first, "address")];
+        string[] withKey = [.. join, "--listen", $"127.0.0.1:{port + 4}", "--key", Path.Combine(_folder, "peer.key")];
+        var goingBack = Start(Today, withKey);
+        Start(Today, [.. join, .. BehindProxyAt(port)]);
+        Start(ReleasedPrograms.BeforePacks, [.. join, .. BehindProxyAt(port + 2)]);
+        Start(ReleasedPrograms.BeforeSignatures, [.. join, .. Listen]);
+        await Task.WhenAll(_peers.Skip(1).Select(peer => peer.JoinedAsync()));
+
+        // A leaf dials all its links itself.
+        var leaf = Start(Today, ["--leaf", .. Configure(await OnlyLinkToAsync(_peers[2])), "--join", $"127.0.0.1:{port}"]);
+        await leaf.JoinedAsync();
+        await GreetAsync();
+        await AllSayAsync(count: 50);
+        Assert.Equal(["webSocket tls1.3"], await CarriersAsync(leaf));
+        Assert.Equal(["tcp tls1.3", "tcp tls1.3", "webSocket none", "webSocket none"], (await CarriersAsync(first)).Select(each => each.Replace("webSocket tls", "tcp tls")));
+
+        goingBack.Dispose();
+        _peers.Remove(goingBack);
+        await Start(ReleasedPrograms.BeforePacks, withKey).JoinedAsync();
+        await GreetAsync();
+        await AllSayAsync(count: 50);
+        Assert.All(_peers, peer => Assert.Empty(peer.HeardAgain()));
+
+        static string[] BehindProxyAt(int port) => ["--listen", $"127.0.0.1:{port + 1}", "--advertise", $"ws://127.0.0.1:{port}/overlay"];
+    }
+
     /// <summary>Each end of the chain is a leaf that allows a link to its neighbour only, so messages have no other way.</summary>
     [ReleasedFact]
     public async Task Signatures_of_packs_should_hold_along_a_chain_through_a_released_peer()
@@ -47,6 +81,7 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
         var released = Start(ReleasedPrograms.BeforePacks, [.. Listen, .. RequireSignatures(), "--join", await ReportedAsync(forwarder, "address")]);
         await released.JoinedAsync();
         var last = Start(Today, ["--leaf", .. RequireSignatures(await OnlyLinkToAsync(released)), "--join", await ReportedAsync(released, "address")]);
+        await last.JoinedAsync();
         await GreetAsync();
 
         await PublishPacksAsync(through: forwarder, released);
@@ -60,9 +95,10 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
     public async Task A_cluster_with_a_released_member_should_hear_everything_once()
     {
         var port = Ports.FreeInARow(3);
-        var first = Start(Today, Member(0));
+        var direct = Configure("hypertoken.link.cluster-port = 0");
+        var first = Start(Today, [.. Member(0), .. direct]);
         await first.ReadyAsync();
-        var second = Start(Today, Member(1));
+        var second = Start(Today, [.. Member(1), .. direct]);
         var released = Start(ReleasedPrograms.BeforePacks, Member(2));
         await GreetAsync();
 
@@ -70,6 +106,7 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
         await AllSayAsync(count: 200);
 
         await AssertNoneRefusedOrHeardAgainAsync(first, second, released);
+        await Patience.UntilAsync(async () => await CarriersAsync(second) is ["akkaRemote none", "tcp tls1.3"], () => "today's members do not link directly");
 
         string[] Member(int number) => [.. Listen, "--cluster", $"127.0.0.1:{port + number}", "--cluster-seed", $"127.0.0.1:{port}"];
     }
@@ -103,10 +140,12 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
         return _peers[^1];
     }
 
-    private string[] RequireSignatures(params string[] otherSettings)
+    private string[] RequireSignatures(params string[] otherSettings) => Configure(["hypertoken.signatures = required", .. otherSettings]);
+
+    private string[] Configure(params string[] settings)
     {
         var file = Path.Combine(_folder, $"{_peers.Count}.conf");
-        File.WriteAllLines(file, ["hypertoken.signatures = required", .. otherSettings]);
+        File.WriteAllLines(file, settings);
         return ["--config", file];
     }
 
@@ -140,8 +179,7 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
         await HeardAsync(lines, _peers);
 
         // Without packs, each line would have a frame and a signature of its own.
-        var links = JsonSerializer.Deserialize<LinksView>(await InspectAsync(through, "admin/links"), JsonSerializerOptions.Web)!.Links;
-        var frames = Assert.Single(links, link => link.Id == origin.Id.ToString()).FramesIn;
+        var frames = Assert.Single(await LinksAsync(through), link => link.Id == origin.Id.ToString()).FramesIn;
         var signatures = await CounterAsync(released, "signature_checked");
         output.WriteLine($"{Burst} lines: the new peer has read {frames} frames, and the released peer has checked {signatures} signatures.");
         Assert.InRange(frames, 1, Burst / 2);
@@ -170,6 +208,11 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
 
         Assert.All(_peers, peer => Assert.Empty(peer.HeardAgain()));
     }
+
+    private async Task<IReadOnlyList<LinkView>> LinksAsync(NodeProcess peer) =>
+        JsonSerializer.Deserialize<LinksView>(await InspectAsync(peer, "admin/links"), JsonSerializerOptions.Web)!.Links;
+
+    private async Task<string[]> CarriersAsync(NodeProcess peer) => [.. (await LinksAsync(peer)).Select(link => $"{link.Transport} {link.Encryption}").Order(StringComparer.Ordinal)];
 
     private async Task<long> CounterAsync(NodeProcess peer, string name)
     {

@@ -18,8 +18,11 @@ internal static class ReleasedPrograms
 /// <summary>A test that is skipped unless the environment names the folder of the <see cref="ReleasedPrograms"/>.</summary>
 public sealed class ReleasedFactAttribute : FactAttribute
 {
-    public ReleasedFactAttribute()
+    /// <param name="proxy">A program that the test needs too, or null.</param>
+    public ReleasedFactAttribute(string? proxy = null)
     {
+        if (proxy is not null)
+            Skip = new LoadBalancerFactAttribute(proxy).Skip;
         if (ReleasedPrograms.Folder.Length == 0)
             Skip = $"{ReleasedPrograms.Variable} is not set: see .ci/build-released";
     }

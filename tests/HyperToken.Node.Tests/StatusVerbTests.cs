@@ -18,7 +18,7 @@ public sealed class StatusVerbTests
         await watch.ShowsAsync("2 peers, in one piece");
         await watch.ShowsAsync(" server ");
         Assert.Matches(@"(?m)^north +supernode, relay .* asked ", watch.Output);
-        Assert.Matches(@"(?m)^shop +server ", watch.Output);
+        Assert.Matches(@"(?m)^shop +server .* tls1\.[23]\r?$", watch.Output);
 
         shop.Kill();
         await watch.ShowsAsync("missing: shop (");

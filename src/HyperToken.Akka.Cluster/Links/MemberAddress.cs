@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Cluster;
 using HyperToken.Seeds;
 
 namespace HyperToken.Clustering.Links;
@@ -16,4 +17,6 @@ internal static class MemberAddress
     /// <summary>Returns the node in a peer's address, or null if the peer is in no cluster.</summary>
     public static Address? NodeIn(string address) =>
         Address.TryParse(address[(address.IndexOf('#', StringComparison.Ordinal) + 1)..], out var node) && node.Host is not null ? node : null;
+
+    public static bool IsMember(ActorSystem system, Address node) => Cluster.Get(system).State.Members.Any(member => member.Address == node);
 }

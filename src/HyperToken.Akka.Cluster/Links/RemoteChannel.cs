@@ -4,6 +4,7 @@ using System.Threading.Channels;
 using Akka.Actor;
 using HyperToken.Links;
 using HyperToken.Links.Channels;
+using HyperToken.Overlay.Broadcast;
 
 namespace HyperToken.Clustering.Links;
 
@@ -32,6 +33,9 @@ internal sealed class RemoteChannel : IByteChannel
     private readonly Channel<ReadOnlyMemory<byte>> _arrived = Channel.CreateUnbounded<ReadOnlyMemory<byte>>(
         new UnboundedChannelOptions { SingleReader = true, AllowSynchronousContinuations = true });
     private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _greeted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<int?> _directPort = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly CancellationTokenSource _ended = new();
     private readonly Task _sending;
     private IActorRef _near = ActorRefs.Nobody;
     private IActorRef _far = ActorRefs.Nobody;
@@ -40,11 +44,11 @@ internal sealed class RemoteChannel : IByteChannel
     private bool _knowsSums;
     private volatile bool _isCut;
 
-    /// <param name="remoteName">A name for the other side, for actors and logs.</param>
+    /// <param name="node">The other side.</param>
     /// <param name="bytes">About how many bytes may wait in either direction, and be on their way.</param>
-    public RemoteChannel(string remoteName, int bytes)
+    public RemoteChannel(Address node, int bytes)
     {
-        RemoteName = remoteName;
+        Node = node;
         _underWay = new ReadCredit(MaxSegments, Math.Max(bytes, 8 * SegmentBytes));
 
         // The writing thread also does the reader's work. That is little, and waking another thread would cost more.
@@ -56,10 +60,15 @@ internal sealed class RemoteChannel : IByteChannel
         _ = ConsumeSegmentsAsync();
     }
 
-    public string RemoteName { get; }
+    public Address Node { get; }
+
+    public string RemoteName => Node.HostPort();
+
+    /// <summary>With <c>enable-ssl</c>, the addresses of nodes begin with <c>akka.ssl.tcp</c>.</summary>
+    public Carrier Carrier => Carrier.AkkaRemote(isSecure: Node.Protocol.Contains(".ssl.", StringComparison.Ordinal));
 
     /// <summary>Anybody who can forge a segment can send this node any message anyway.</summary>
-    public bool IsTrusted => true;
+    public LinkTrust Trust => LinkTrust.Cluster;
 
     public PipeReader Input => _in.Reader;
 
@@ -67,6 +76,21 @@ internal sealed class RemoteChannel : IByteChannel
 
     /// <summary>Ends when the other side has answered, or the channel is cut.</summary>
     public Task Opened => _opened.Task;
+
+    /// <summary>Ends when this peer has a link on the channel. It may never end.</summary>
+    public Task Greeted => _greeted.Task;
+
+    /// <summary>Ends with the port to which the other side lets the link move, or with null if it has none. It may never end.</summary>
+    public Task<int?> DirectPort => _directPort.Task;
+
+    /// <summary>Cancelled when the channel is cut.</summary>
+    public CancellationToken Ended => _ended.Token;
+
+    public void OnGreeted() => _greeted.TrySetResult();
+
+    public void OnDirectPort(int? port) => _directPort.TrySetResult(port);
+
+    public void AnnounceDirectPort(int port) => _far.Tell(new DirectPort(port), _near);
 
     /// <summary>Names the actor that carries the messages on this side. It stops with the channel.</summary>
     public void Begin(IActorRef near)
@@ -128,6 +152,7 @@ internal sealed class RemoteChannel : IByteChannel
         _isCut = true;
         _far.Tell(Links.Cut.Instance, _near);
         _opened.TrySetResult();
+        _ = _ended.CancelAsync();
         _underWay.Abort();
         _arrived.Writer.TryComplete();
         _out.Reader.CancelPendingRead();
@@ -163,7 +188,7 @@ internal sealed class RemoteChannel : IByteChannel
         }
 
         if (!_isCut)
-            _far.Tell(new Ended(_sent), _near);
+            _far.Tell(new Links.Ended(_sent), _near);
 
         await _out.Reader.CompleteAsync().ConfigureAwait(false);
     }

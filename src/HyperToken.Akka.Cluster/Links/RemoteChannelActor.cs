@@ -12,35 +12,27 @@ internal sealed class RemoteChannelActor : UntypedActor, IWithTimers
     private const int MaxSilentLooks = 2;
 
     private readonly RemoteChannel _channel;
-    private readonly ICanTell? _listener;
     private readonly TimeSpan _keepAlive;
     private int _silentLooks;
 
     /// <param name="channel">The channel.</param>
-    /// <param name="listener">The listener of the node to connect to; null if that node has connected.</param>
-    /// <param name="far">The other end, if that node has connected.</param>
-    /// <param name="knowsSums">Whether that end understands a <see cref="Consumed"/> for several segments.</param>
+    /// <param name="other">The listener of the node to connect to, or the other end if that node has connected.</param>
+    /// <param name="asked">The other node's request if it has connected, otherwise null.</param>
+    /// <param name="linksDirectly">Whether this side would move the link to a direct port.</param>
     /// <param name="keepAlive">How often to give a sign of life. The other side counts as gone after twice as long.</param>
-    public RemoteChannelActor(RemoteChannel channel, ICanTell? listener, IActorRef? far, bool knowsSums, TimeSpan keepAlive)
+    public RemoteChannelActor(RemoteChannel channel, IActorRef other, Open? asked, bool linksDirectly, TimeSpan keepAlive)
     {
         _channel = channel;
-        _listener = listener;
         _keepAlive = keepAlive;
         channel.Begin(Self);
-        if (far is null)
-            return;
-
-        far.Tell(new Opened(KnowsSums: true), Self);
-        channel.Open(far, knowsSums);
+        other.Tell(asked is null ? new Open(KnowsSums: true, linksDirectly) : new Opened(KnowsSums: true, linksDirectly), Self);
+        if (asked is not null)
+            channel.Open(other, asked.KnowsSums);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    protected override void PreStart()
-    {
-        _listener?.Tell(new Open(KnowsSums: true), Self);
-        Timers.StartPeriodicTimer(nameof(Look), Look.Instance, _keepAlive);
-    }
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Look), Look.Instance, _keepAlive);
 
     /// <summary>A channel cannot go on with another actor, because the other side knows this one.</summary>
     protected override void PreRestart(Exception reason, object message) => Context.Stop(Self);
@@ -62,6 +54,11 @@ internal sealed class RemoteChannelActor : UntypedActor, IWithTimers
                 break;
             case Opened opened:
                 _channel.Open(Sender, opened.KnowsSums);
+                if (!opened.LinksDirectly)
+                    _channel.OnDirectPort(null);
+                break;
+            case DirectPort port:
+                _channel.OnDirectPort(port.Number);
                 break;
             case Beat beat:
                 _channel.Check(beat.Sent);

@@ -1,18 +1,17 @@
 using Akka.Actor;
-using Akka.Cluster;
 using HyperToken.Configuration;
 using HyperToken.Links;
 using HyperToken.Links.Channels;
-using HyperToken.Links.Sockets;
 using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Clustering.Links;
 
 /// <summary>Connects to the peers of other nodes of the cluster over Akka.Remote.</summary>
 /// <param name="system">This node.</param>
-/// <param name="handshake">Proves the ids.</param>
+/// <param name="authentication">Proves the ids.</param>
 /// <param name="settings">The limits of links.</param>
-internal sealed class RemoteDialler(ExtendedActorSystem system, ChannelHandshake handshake, LinkSettings settings) : IDialler
+/// <param name="direct">Moves links to direct connections; null if they stay.</param>
+internal sealed class RemoteDialler(ExtendedActorSystem system, PeerAuthentication authentication, LinkSettings settings, DirectLinks? direct) : IDialler
 {
     /// <remarks>If the node is in another cluster, an address may still have a part for everybody, which is for other diallers.</remarks>
     public bool Reaches(string address) => MemberAddress.NodeIn(address) is { } node && (IsMember(node) || address == node.ToString());
@@ -26,19 +25,29 @@ internal sealed class RemoteDialler(ExtendedActorSystem system, ChannelHandshake
 
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
         limit.CancelAfter(settings.HandshakeTimeout);
-        var channel = new RemoteChannel(node.HostPort(), settings.PipeBytes);
         try
         {
-            var listener = await RemoteListener.FindAsync(system, node, Timeout.InfiniteTimeSpan, limit.Token).ConfigureAwait(false)
-                ?? throw new DialException($"No HyperToken peer runs on {node} yet.") { IsVacant = true };
-            system.SystemActorOf(Props.Create<RemoteChannelActor>(channel, listener, null, false, settings.KeepAlive).WithDeploy(Deploy.Local));
-            await channel.Opened.WaitAsync(limit.Token).ConfigureAwait(false);
-            return (channel, await handshake.RunAsync(channel, isDialler: true, expected, limit.Token).ConfigureAwait(false));
+            var remote = await OpenAsync(node, limit.Token).ConfigureAwait(false);
+            var (channel, id) = await authentication.RunAsync(remote, isDialler: true, expected, limit.Token).ConfigureAwait(false);
+            _ = direct?.MoveAsync(remote, id);
+            return (channel, id);
         }
         catch (OperationCanceledException late)
         {
-            channel.Close(LinkCloseReason.Gone);
             throw new DialException($"{node} cannot be reached: it did not answer within {settings.HandshakeTimeout.TotalSeconds:0.#} s.", late);
+        }
+    }
+
+    private async Task<RemoteChannel> OpenAsync(Address node, CancellationToken limit)
+    {
+        var listener = await RemoteListener.FindAsync(system, node, Timeout.InfiniteTimeSpan, limit).ConfigureAwait(false)
+            ?? throw new DialException($"No HyperToken peer runs on {node} yet.") { IsVacant = true };
+        var channel = new RemoteChannel(node, settings.PipeBytes);
+        try
+        {
+            system.SystemActorOf(Props.Create<RemoteChannelActor>(channel, listener, null, direct is not null, settings.KeepAlive).WithDeploy(Deploy.Local));
+            await channel.Opened.WaitAsync(limit).ConfigureAwait(false);
+            return channel;
         }
         catch
         {
@@ -47,5 +56,5 @@ internal sealed class RemoteDialler(ExtendedActorSystem system, ChannelHandshake
         }
     }
 
-    private bool IsMember(Address node) => Cluster.Get(system).State.Members.Any(member => member.Address == node);
+    private bool IsMember(Address node) => MemberAddress.IsMember(system, node);
 }

@@ -23,6 +23,7 @@ internal sealed class RemoteLinkSerializer(ExtendedActorSystem system) : Seriali
     {
         Open => "O",
         Opened => "A",
+        DirectPort => "D",
         Segment => "S",
         Consumed => "T",
         Beat => "B",
@@ -33,7 +34,9 @@ internal sealed class RemoteLinkSerializer(ExtendedActorSystem system) : Seriali
 
     public override byte[] ToBinary(object obj) => obj switch
     {
+        Open { LinksDirectly: true } or Opened { LinksDirectly: true } => [1, 1],
         Open { KnowsSums: true } or Opened { KnowsSums: true } => [1],
+        DirectPort port => Write(port.Number),
         Segment segment => segment.Encoded,
         Consumed { Segments: 1 } consumed => Write(consumed.Bytes),
         Consumed consumed => Write(consumed.Bytes, BitConverter.GetBytes(BinaryPrimitives.ReverseEndianness(consumed.Segments))),
@@ -44,8 +47,9 @@ internal sealed class RemoteLinkSerializer(ExtendedActorSystem system) : Seriali
 
     public override object FromBinary(byte[] bytes, string manifest) => manifest switch
     {
-        "O" => new Open(KnowsSums: bytes is [1, ..]),
-        "A" => new Opened(KnowsSums: bytes is [1, ..]),
+        "O" => new Open(KnowsSums: bytes is [1, ..], LinksDirectly: bytes is [1, 1, ..]),
+        "A" => new Opened(KnowsSums: bytes is [1, ..], LinksDirectly: bytes is [1, 1, ..]),
+        "D" => new DirectPort((ushort)Read(bytes)),
         "S" => new Segment(Checked(bytes)),
         "T" => new Consumed((int)Read(bytes), bytes.Length < SumBytes ? 1 : BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(sizeof(long)))),
         "B" => new Beat(Read(bytes)),

@@ -1,6 +1,5 @@
 using Akka.Actor;
-using Akka.Event;
-using HyperToken.Links;
+using Akka.Cluster;
 
 namespace HyperToken.Clustering.Links;
 
@@ -10,10 +9,10 @@ internal sealed class RemoteListener : UntypedActor
     /// <summary>The name under which other nodes find it.</summary>
     public const string Name = "hypertoken-links";
 
-    private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly HyperTokenPeer _peer;
+    private readonly DirectLinks? _direct;
 
-    public RemoteListener(HyperTokenPeer peer) => _peer = peer;
+    public RemoteListener(HyperTokenPeer peer, DirectLinks? direct) => (_peer, _direct) = (peer, direct);
 
     /// <summary>Returns the listener of a node, or null if no peer runs there.</summary>
     /// <remarks>Asks with a message that every node can read: one without HyperToken would warn of others.</remarks>
@@ -23,7 +22,18 @@ internal sealed class RemoteListener : UntypedActor
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(static _ => Directive.Stop);
 
-    protected override void PreStart() => Context.Watch(_peer.Actor);
+    protected override void PreStart()
+    {
+        Context.Watch(_peer.Actor);
+        if (_direct is not null)
+            Cluster.Get(Context.System).Subscribe(Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.MemberRemoved));
+    }
+
+    protected override void PostStop()
+    {
+        if (_direct is not null)
+            Cluster.Get(Context.System).Unsubscribe(Self);
+    }
 
     protected override void OnReceive(object message)
     {
@@ -31,9 +41,15 @@ internal sealed class RemoteListener : UntypedActor
         {
             case Open open:
                 var link = _peer.Settings.Link;
-                var channel = new RemoteChannel(Sender.Path.Address.HostPort(), link.PipeBytes);
-                Context.ActorOf(Props.Create<RemoteChannelActor>(channel, null, Sender, open.KnowsSums, link.KeepAlive).WithDeploy(Deploy.Local));
-                _ = AcceptAsync(channel);
+                var channel = new RemoteChannel(Sender.Path.Address, link.PipeBytes);
+                var linksDirectly = open.LinksDirectly && _direct?.Port is not null;
+                Context.ActorOf(Props.Create<RemoteChannelActor>(channel, Sender, open, linksDirectly, link.KeepAlive).WithDeploy(Deploy.Local));
+                _ = AcceptAsync(channel, linksDirectly);
+                if (!open.LinksDirectly)
+                    _direct?.ReportWithoutPort(channel.Node);
+                break;
+            case ClusterEvent.MemberRemoved removed:
+                _direct!.OnRemoved(removed.Member.Address);
                 break;
             case Terminated:
                 Context.Stop(Self);
@@ -44,18 +60,11 @@ internal sealed class RemoteListener : UntypedActor
         }
     }
 
-    private async Task AcceptAsync(RemoteChannel channel)
+    private async Task AcceptAsync(RemoteChannel channel, bool linksDirectly)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(_peer.Stopped);
         limit.CancelAfter(_peer.Settings.Link.HandshakeTimeout);
-        try
-        {
-            _peer.Accept(channel, await _peer.Handshake.RunAsync(channel, isDialler: false, expected: null, limit.Token).ConfigureAwait(false));
-        }
-        catch (Exception failure) when (failure is DialException or OperationCanceledException or InvalidOperationException)
-        {
-            _log.Debug("Peer {Peer} has refused a link from {Remote}: {Cause}", _peer.Id.ShortId, channel.RemoteName, failure.Message);
-            channel.Close(LinkCloseReason.Faulty);
-        }
+        if (await _peer.AcceptAsync(channel, limit.Token).ConfigureAwait(false) is (_, var remote) && linksDirectly)
+            await _direct!.InviteAsync(channel, remote).ConfigureAwait(false);
     }
 }

@@ -1,3 +1,4 @@
+using System.Security.Authentication;
 using HyperToken.Links;
 
 namespace HyperToken.Configuration;
@@ -52,6 +53,15 @@ public sealed record LinkSettings
     /// <summary>How often a silent connection over a network is asked whether it is still there, and how long its answer may take.</summary>
     public required TimeSpan KeepAlive { get; init; }
 
+    /// <summary>Whether links over a network use TLS.</summary>
+    internal EncryptionPolicy Encryption { get; init; } = EncryptionPolicy.On;
+
+    /// <summary>The versions of TLS to offer; none leaves them to the system. Tests force TLS 1.2 with it.</summary>
+    internal SslProtocols TlsVersions { get; init; }
+
+    /// <summary>The port for direct links between members of a cluster: 0 for any, or null if Akka.Remote carries all links.</summary>
+    internal int? ClusterPort { get; init; }
+
     internal static LinkSettings Read(SettingsReader root)
     {
         var link = root.Section("link");
@@ -72,6 +82,16 @@ public sealed record LinkSettings
             MaxWaitingDials = link.Int("max-waiting-dials", 0, 100_000),
             KeepAlive = link.Duration("keep-alive", TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1)),
             CloseTimeout = link.Duration("close-timeout", TimeSpan.FromMilliseconds(10), TimeSpan.FromMinutes(5)),
+            Encryption = link.Choice("encryption", EncryptionPolicy.On, EncryptionPolicy.Required, EncryptionPolicy.Off),
+            ClusterPort = link.IntOrOff("cluster-port", 0, ushort.MaxValue),
         };
     }
+}
+
+/// <summary>The values of <c>hypertoken.link.encryption</c>, which <c>reference.conf</c> explains.</summary>
+internal enum EncryptionPolicy
+{
+    Off,
+    On,
+    Required,
 }

@@ -18,13 +18,11 @@ internal sealed class SettingsReader
 
     public SettingsReader Section(string name) => new(_config, $"{_root}.{name}");
 
-    public int Int(string name, int min, int max)
-    {
-        var text = Text(name);
-        return int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var value) && value >= min && value <= max
-            ? value
-            : throw Wrong(name, $"a whole number from {min} to {max}");
-    }
+    public int Int(string name, int min, int max) => TryInt(name, min, max) ?? throw Wrong(name, $"a whole number from {min} to {max}");
+
+    /// <summary>A number, or null for the word <c>off</c>.</summary>
+    public int? IntOrOff(string name, int min, int max) =>
+        Text(name) == "off" ? null : TryInt(name, min, max) ?? throw Wrong(name, $"off, or a whole number from {min} to {max}");
 
     public TimeSpan Duration(string name, TimeSpan min, TimeSpan max) =>
         Quantity(name, Units.ReadTime, path => _config.GetTimeSpan(path, null, allowInfinite: false)) is { } value && value >= min && value <= max
@@ -126,6 +124,9 @@ internal sealed class SettingsReader
             return null;
         }
     }
+
+    private int? TryInt(string name, int min, int max) =>
+        int.TryParse(Text(name), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var value) && value >= min && value <= max ? value : null;
 
     private bool IsDefault(string name) => Text(name) == "default";
 

@@ -36,11 +36,17 @@ internal static class UnknownSettings
                 continue;
 
             if (setting.GetObject() is not { } knownInner)
-                throw new HyperTokenConfigurationException($"{path}.{name}", "a section", "one value");
+                throw new HyperTokenConfigurationException($"{path}.{name}", "a section", $"one value{SectionMeant(inner, known, path)}");
 
             Refuse(inner, knownInner, $"{path}.{name}", []);
         }
     }
+
+    /// <summary>Names the section that has such a setting, as <c>link</c> has for <c>links.encryption</c>.</summary>
+    private static string SectionMeant(HoconObject written, HoconObject known, string path) =>
+        written.Items.Keys.FirstOrDefault() is { } setting && known.Items.FirstOrDefault(each => each.Value.GetObject()?.Items.ContainsKey(setting) == true).Key is { } section
+            ? $", or write {path}.{section}.{setting}"
+            : "";
 
     private static HoconObject? SectionOf(Config layer, string path)
     {

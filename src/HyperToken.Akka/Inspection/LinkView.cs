@@ -19,6 +19,17 @@ public sealed record LinkView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Address { get; init; }
 
+    /// <summary>Its connection: <c>tcp</c>, <c>webSocket</c> or <c>akkaRemote</c>; null for a peer of the same process.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Transport { get; init; }
+
+    /// <summary>
+    /// Its encryption: <c>tls1.3</c> or <c>tls1.2</c> with the peers' keys, <c>wss</c> or <c>akkaRemote</c> with other certificates, or <c>none</c>; null
+    /// for a peer of the same process.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Encryption { get; init; }
+
     /// <summary>Makes a view of the report of a link.</summary>
     public static LinkView Of(LinkReport link)
     {
@@ -34,6 +45,8 @@ public sealed record LinkView(
             link.Traffic.Dropped)
         {
             Address = Words.AddressOf(link.Contact),
+            Transport = link.Carrier?.Transport,
+            Encryption = link.Carrier?.Encryption,
         };
     }
 }

@@ -171,6 +171,7 @@ public sealed class NetworkStatus
             BytesOut = report.Traffic.BytesOut,
             MemoryMiB = (int)(Environment.WorkingSet >> 20),
             Linked = [.. report.Links.Take(NodeStatus.MaxLinked).Select(link => link.Id.Prefix)],
+            Encryption = [.. report.LinkReports.Select(link => link.Carrier?.Encryption).OfType<string>().CountBy(kind => kind)],
             Subscriptions = report.Log.Subscriptions,
             SubscriptionCount = report.Log.Subscriptions.Count,
         };

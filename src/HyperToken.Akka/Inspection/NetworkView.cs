@@ -74,6 +74,10 @@ public sealed record NodeView(
     [JsonInclude]
     internal int SubscriptionCount { get; init; }
 
+    /// <summary>How many of its links over a network have each kind of encryption.</summary>
+    [JsonInclude]
+    internal IReadOnlyDictionary<string, int> Encryption { get; init; } = new Dictionary<string, int>();
+
     internal static NodeView Of(PeerId id, NodeStatus status, double answerMs) => new(
         id.ToString(), status.Name, status.Version, status.Role, status.IsRelay, Math.Round(status.Uptime.TotalMilliseconds), status.Clients,
         status.Links, status.Contacts, status.EstimatedPeers, status.Published, status.Delivered, status.Payloads, status.Repaired, status.Dropped,
@@ -81,5 +85,6 @@ public sealed record NodeView(
     {
         Subscriptions = [.. status.Subscriptions.Select(SubscriptionView.Of)],
         SubscriptionCount = status.SubscriptionCount,
+        Encryption = status.Encryption.ToDictionary(),
     };
 }

@@ -1,4 +1,5 @@
 using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 
@@ -22,8 +23,7 @@ internal interface ILink : IAttachment
     /// <summary>Whether this side closed the link because the other sent nonsense; what is still queued from there is dropped.</summary>
     bool IsFaulty { get; }
 
-    /// <inheritdoc cref="Channels.IByteChannel.IsTrusted"/>
-    bool IsTrusted { get; }
+    LinkTrust Trust => LinkTrust.None;
 
     /// <summary>Whether the other side accepts a <see cref="LogFrame"/>. Peers of this process do.</summary>
     bool KnowsLog => true;

@@ -40,6 +40,9 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
     protected override void PreStart()
     {
         Timers.StartSingleTimer(Timer, new Late(IsForHello: true), _settings.HandshakeTimeout);
+        if (_link.NeedsKeepAlive)
+            Timers.StartPeriodicTimer(nameof(Look), Look.Instance, _settings.KeepAlive / KeepAlive.LooksPerInterval);
+
         _link.Written.PipeTo(Self, success: () => Written.Instance);
         _link.StartAsync(Self).PipeTo(Self, success: end => new Read(end), failure: _ => new Read(StreamEnd.Gone));
         if (!_link.IsOpen)
@@ -65,6 +68,12 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
                 break;
             case Late:
                 _log.Debug("The other side took too long to say who it is, or to close the link");
+                _link.Close(LinkCloseReason.Gone);
+                break;
+            case Look when _link.LookForLife():
+                break;
+            case Look:
+                _log.Debug("The other side has been silent, and has not answered a probe");
                 _link.Close(LinkCloseReason.Gone);
                 break;
             case Read read:
@@ -117,6 +126,12 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
     private sealed class Written : IDeadLetterSuppression, INoSerializationVerificationNeeded
     {
         public static readonly Written Instance = new();
+    }
+
+    /// <summary>See whether the other side is still there.</summary>
+    private sealed class Look : IDeadLetterSuppression, INoSerializationVerificationNeeded
+    {
+        public static readonly Look Instance = new();
     }
 
     /// <summary>The time for the other side's hello, or for its last word, is over.</summary>

@@ -1,3 +1,4 @@
+using HyperToken.Links.Channels;
 using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Links;
@@ -7,4 +8,8 @@ namespace HyperToken.Links;
 /// <param name="Traffic">What it has carried.</param>
 /// <param name="QueuedFrames">Frames that wait for the link; of a direct link, those in the other peer's mailbox.</param>
 /// <param name="QueuedBytes">Their bytes.</param>
-public sealed record LinkReport(Contact Contact, LinkTraffic Traffic, int QueuedFrames, long QueuedBytes);
+public sealed record LinkReport(Contact Contact, LinkTraffic Traffic, int QueuedFrames, long QueuedBytes)
+{
+    /// <summary>The kind of its connection; null within a process.</summary>
+    internal Carrier? Carrier { get; init; }
+}

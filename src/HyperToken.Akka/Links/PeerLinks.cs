@@ -1,6 +1,9 @@
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Configuration;
+using HyperToken.Links.Channels;
 using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
@@ -19,7 +22,7 @@ namespace HyperToken.Links;
 /// <param name="self">The peer's side of direct links.</param>
 /// <param name="transport">The transport's actor.</param>
 /// <param name="output">Hears of links that open or close, and of frames that could not be sent.</param>
-/// <param name="limits">Warns of two peers with one key.</param>
+/// <param name="limits">Warns of two peers with one key, and of links without encryption.</param>
 /// <param name="log">The peer's log.</param>
 internal sealed class PeerLinks(
     PeerBlueprint blueprint, LinkBook book, InProcessEndpoint self, IActorRef transport, IPeerOutput output, LimitLog limits, ILoggingAdapter log)
@@ -99,14 +102,23 @@ internal sealed class PeerLinks(
     {
         book.Set(link);
         output.Signal(new LinkOpened(link.Remote));
-        if (link is StreamLink)
-            log.Debug("The link to {Peer} is open", link.Remote);
+        LogOpening(link);
 
         // A link that has closed already counts until the peer has read its frames. Its own LinkDown may have come too early.
         if (!link.IsOpen)
             self.Peer.Tell(new PeerActor.LinkDown(link, LinkCloseReason.Excess));
         else if (book.Count > blueprint.Settings.MaxLinks)
             CloseExcessBeside(link, now);
+    }
+
+    private void LogOpening(ILink link)
+    {
+        if (link is not StreamLink stream)
+            return;
+
+        log.Debug("The link to {Peer} is open: {Carrier}", link.Remote, stream.Carrier?.ToString() ?? "pipe");
+        if (stream is { Carrier.Encryption: Carrier.NoEncryption, Trust: LinkTrust.None } && blueprint.Settings.Link.Encryption == EncryptionPolicy.On)
+            limits.WarnOf(nameof(Carrier.NoEncryption), $"The link to {link.Remote} is not encrypted: that peer is older, or has hypertoken.link.encryption = off.");
     }
 
     private void KeepOneOf(ILink current, ILink next)
@@ -118,6 +130,7 @@ internal sealed class PeerLinks(
         {
             case SecondLink.Verdict.Replaces:
                 book.Set(next);
+                LogOpening(next);
                 current.Close(LinkCloseReason.Surplus);
                 break;
             case SecondLink.Verdict.Surplus:

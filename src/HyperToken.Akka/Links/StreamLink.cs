@@ -2,6 +2,7 @@ using Akka.Actor;
 using HyperToken.Configuration;
 using HyperToken.Links.Channels;
 using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Packs;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
@@ -24,6 +25,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     private readonly int _maxFrameBytes;
     private readonly PeerId? _proven;
     private readonly AckDelay? _ackDelay;
+    private readonly KeepAlive? _keepAlive;
     private IActorRef _actor = ActorRefs.Nobody;
     private Contact? _remote;
     private Contact _said;
@@ -55,7 +57,8 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         _remote = dialled;
         IsDialled = dialled is not null;
         _said = self.Contact;
-        _ackDelay = channel.IsTrusted ? new AckDelay(WakeWriter, TimeProvider.System) : null;
+        _ackDelay = channel.Trust == LinkTrust.Cluster ? new AckDelay(WakeWriter, TimeProvider.System) : null;
+        _keepAlive = channel.SignsOfLife is null ? null : new KeepAlive();
         _queue.Add(FrameCodec.Encode(new HelloFrame(_said) { Abilities = LinkAbilities.Packs | LinkAbilities.Log }));
     }
 
@@ -81,7 +84,12 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
 
     public bool IsFaulty => _isFaulty;
 
-    public bool IsTrusted => _channel.IsTrusted;
+    public LinkTrust Trust => _channel.Trust;
+
+    public Carrier? Carrier => _channel.Carrier;
+
+    /// <summary>Whether <see cref="LookForLife"/> has to be called from time to time.</summary>
+    public bool NeedsKeepAlive => _keepAlive is not null;
 
     public bool KnowsLog { get; private set; }
 
@@ -102,30 +110,17 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
             return false;
 
         Used(now);
-        switch (_queue.Add(frame))
-        {
-            case (LinkQueue.Offer.Wake or LinkQueue.Offer.Queued) and var offer
-                when _ackDelay is not null && _knowsPacks && frame.Decoded is AckFrame { MayWait: true }:
-                _ackDelay.Queued(isFirst: offer == LinkQueue.Offer.Wake, now);
+        return TryQueue(frame, now);
+    }
 
-                // Another thread may have added a frame before the delay began.
-                if (offer == LinkQueue.Offer.Wake && _queue.Frames > 1)
-                    _ackDelay.Release();
+    /// <summary>Probes a silent other side. Returns false if it has not answered.</summary>
+    public bool LookForLife()
+    {
+        var verdict = _keepAlive!.Look(_channel.SignsOfLife!.Value);
+        if (verdict == KeepAlive.Verdict.Probe)
+            TryQueue(KeepAlive.Probe, LastUsed);
 
-                return true;
-            case LinkQueue.Offer.Wake:
-                WakeWriter();
-                return true;
-            case LinkQueue.Offer.Overflow:
-                // The frame is lost, like everything queued before it. The peer hears that the link has failed.
-                Close(LinkCloseReason.Overflow);
-                return true;
-            case LinkQueue.Offer.Closed:
-                return false;
-            default:
-                _ackDelay?.Release();
-                return true;
-        }
+        return verdict != KeepAlive.Verdict.Gone;
     }
 
     /// <summary>Sends this peer's record again if it has changed since it was last sent.</summary>
@@ -161,7 +156,10 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     }
 
     public LinkReport Report() => new(
-        Remote, new LinkTraffic(_reader.Frames, _writer.Frames, _reader.Bytes, _writer.Bytes, _queue.Dropped), _queue.Frames, _queue.Bytes);
+        Remote, new LinkTraffic(_reader.Frames, _writer.Frames, _reader.Bytes, _writer.Bytes, _queue.Dropped), _queue.Frames, _queue.Bytes)
+    {
+        Carrier = Carrier,
+    };
 
     /// <summary>
     /// Closes the link without losing a frame: it accepts nothing new, sends what waits, and reads until the other side has closed too. It reads
@@ -230,6 +228,34 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     /// <summary>The thread pool calls this after <see cref="WakeWriter"/>.</summary>
     void IThreadPoolWorkItem.Execute() => _ = WriteAsync();
 
+    private bool TryQueue(in EncodedFrame frame, Instant now)
+    {
+        switch (_queue.Add(frame))
+        {
+            case (LinkQueue.Offer.Wake or LinkQueue.Offer.Queued) and var offer
+                when _ackDelay is not null && _knowsPacks && frame.Decoded is AckFrame { MayWait: true }:
+                _ackDelay.Queued(isFirst: offer == LinkQueue.Offer.Wake, now);
+
+                // Another thread may have added a frame before the delay began.
+                if (offer == LinkQueue.Offer.Wake && _queue.Frames > 1)
+                    _ackDelay.Release();
+
+                return true;
+            case LinkQueue.Offer.Wake:
+                WakeWriter();
+                return true;
+            case LinkQueue.Offer.Overflow:
+                // The frame is lost, like everything queued before it. The peer hears that the link has failed.
+                Close(LinkCloseReason.Overflow);
+                return true;
+            case LinkQueue.Offer.Closed:
+                return false;
+            default:
+                _ackDelay?.Release();
+                return true;
+        }
+    }
+
     /// <summary>Ends reading and writing at once, and drops what waits.</summary>
     private void Abort()
     {
@@ -290,6 +316,8 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
                 var next = await reading.ConfigureAwait(false);
                 if (next.End is { } end)
                     return end;
+                if (_keepAlive is not null && HandleKeepAlive(next.Frame))
+                    continue;
 
                 var credit = _credit.AcquireAsync(next.Frame.Length);
                 if (!credit.IsCompleted)
@@ -304,6 +332,16 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
             HandOver(frames);
             _reader.Complete();
         }
+    }
+
+    /// <summary>Returns false for any other frame.</summary>
+    private bool HandleKeepAlive(in EncodedFrame frame)
+    {
+        if (!KeepAlive.Is(frame, KeepAlive.Probe))
+            return KeepAlive.Is(frame, KeepAlive.Answer);
+
+        TryQueue(KeepAlive.Answer, LastUsed);
+        return true;
     }
 
     private void HandOver(List<EncodedFrame> frames)
@@ -332,6 +370,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         Volatile.Write(ref _remote, hello.Contact);
         _unanswered = null;
         _self.Peer.Tell(new PeerActor.LinkUp(this), ActorRefs.NoSender);
+        _channel.OnGreeted();
         return null;
     }
 }

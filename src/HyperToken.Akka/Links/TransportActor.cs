@@ -92,6 +92,9 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
                     _self.TryAttach(inbound.Channel);
                 TryStart(inbound.Channel, dialled: null, inbound.Proven, frames: []);
                 break;
+            case MoveLink move:
+                Move(move.Channel, move.Proven);
+                break;
             case HangUp hangUp:
                 SayGoodbye(hangUp.Channel);
                 break;
@@ -213,6 +216,15 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
         asker?.Tell(contact);
     }
 
+    /// <summary>Starts a second link to a peer. It replaces the first when the other side has said hello, and the first closes without loss.</summary>
+    private void Move(IByteChannel channel, PeerId proven)
+    {
+        if (_drainedFor is null && OpenLinkTo(proven) is { } current && _self.TryAttach(channel))
+            TryStart(channel, current.Remote, proven, frames: []);
+        else
+            channel.Close(LinkCloseReason.Surplus);
+    }
+
     /// <summary>Makes a link of a byte stream, with these frames behind its hello. Returns false if the peer is about to stop.</summary>
     private bool TryStart(IByteChannel channel, Contact? dialled, PeerId? proven, IReadOnlyList<Frame?> frames)
     {
@@ -303,6 +315,9 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
     /// <param name="Channel">The stream.</param>
     /// <param name="Proven">The id it has proven; null on a stream within the process.</param>
     internal sealed record InboundChannel(IByteChannel Channel, PeerId? Proven = null) : INoSerializationVerificationNeeded;
+
+    /// <summary>Move the link to a peer onto this connection, which this peer has dialled.</summary>
+    internal sealed record MoveLink(IByteChannel Channel, PeerId Proven) : INoSerializationVerificationNeeded;
 
     /// <summary>Say goodbye over this connection and close it, because its server is about to stop.</summary>
     internal sealed record HangUp(IByteChannel Channel) : INoSerializationVerificationNeeded;

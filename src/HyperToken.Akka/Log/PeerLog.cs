@@ -58,7 +58,7 @@ internal sealed class PeerLog(LogHost host, MessageMemory memory)
         }
 
         _announced[id] = link;
-        host.Actor.Tell(new LogActor.Linked(link.Remote, link.IsTrusted ? host.Cluster?.NodeIn(link.Remote.Address) : null, link.KnowsLog));
+        host.Actor.Tell(new LogActor.Linked(link.Remote, link.Trust == LinkTrust.Cluster ? host.Cluster?.NodeIn(link.Remote.Address) : null, link.KnowsLog));
     }
 
     public void OnFrame(ILink link, LogFrame frame, int bytes)

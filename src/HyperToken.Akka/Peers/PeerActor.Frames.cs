@@ -34,7 +34,7 @@ internal sealed partial class PeerActor
                 error = contact.Id == link.Remote.Id ? FrameError.Forged : FrameError.Malformed;
         }
 
-        if (error == FrameError.None && _peer.Receive(link.Remote, frame!, link.IsTrusted, _now, this) is var verdict)
+        if (error == FrameError.None && _peer.Receive(link.Remote, frame!, link.Trust, _now, this) is var verdict)
         {
             if (verdict is FrameVerdict.Malformed or FrameVerdict.Forged)
                 error = verdict == FrameVerdict.Forged ? FrameError.Forged : FrameError.Malformed;

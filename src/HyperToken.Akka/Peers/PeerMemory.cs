@@ -1,5 +1,5 @@
 using HyperToken.Configuration;
-using HyperToken.Links.Sockets;
+using HyperToken.Links;
 using HyperToken.Log;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
@@ -45,8 +45,8 @@ internal sealed class PeerMemory
     /// <summary>For what has to grow over restarts of the process: microseconds, so that it does not get there by counting.</summary>
     public static ulong NextByClock => (ulong)(DateTimeOffset.UtcNow.Ticks / TimeSpan.TicksPerMicrosecond);
 
-    /// <summary>The challenges that this peer has sent lately, dialling and dialled.</summary>
-    public RecentChallenges Challenges { get; } = new();
+    /// <summary>Proves the peer's id on its connections; null if it has no key.</summary>
+    public PeerAuthentication? Authentication { get; init; }
 
     /// <summary>How the peer was last known to others.</summary>
     public Contact Self

@@ -85,6 +85,6 @@ internal sealed class SavedContacts
     /// <summary>Lists linked peers first, because they are most likely to be there.</summary>
     private static IEnumerable<string> AddressesIn(PeerReport known) =>
         known.Links.Concat(known.Table.Closest(known.Self.Id, MaxContacts))
-            .Where(contact => contact.Mode == ContactMode.Server && WebSocketDialler.Reaches(contact.Address))
+            .Where(contact => contact.Mode == ContactMode.Server && UrlDialler.Reaches(contact.Address))
             .Select(contact => contact.Address);
 }

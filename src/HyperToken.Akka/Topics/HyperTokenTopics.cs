@@ -140,7 +140,7 @@ public sealed partial class HyperTokenTopics
     /// <summary>Whether anybody can be linked to a peer: it has a key for links over a network, and neither a secret nor a cluster around it.</summary>
     private static bool IsOpenToStrangers(HyperTokenPeer peer) =>
         peer.Keys is not null && peer.Settings.NetworkSecret is null && peer.Settings.AllowedPeers.Count == 0
-        && (!peer.Contact.IsDialable || WebSocketDialler.Reaches(peer.Contact.Address));
+        && (!peer.Contact.IsDialable || UrlDialler.Reaches(peer.Contact.Address));
 
     private byte[] Write(string topic, object message, IActorRef? sender)
     {

@@ -7,7 +7,7 @@ internal static class InspectHelp
         Queries:
           peer       who the peer is: id, address, strategy, role, and its estimate of the network's size
           table      its routing table: contacts, their failures in a row, when each was last seen, and the round trip
-          links      its open links: frames and bytes in and out, what is queued, what was dropped
+          links      its open links: their encryption, frames and bytes in and out, what is queued, what was dropped
           roles      its role and score; the supernodes of a leaf, the leaves of a supernode
           stats      all counters of the peer, and memory and garbage collection of the process
           log        how far each named subscription is behind, and the state of the log file

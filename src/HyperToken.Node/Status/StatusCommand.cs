@@ -10,19 +10,20 @@ internal static class StatusCommand
 {
     private const string Help = """
         The process asks all others over the network; in a network of more than 200 peers, it asks some. The columns:
-          role      supernode, candidate or leaf; relay if clients can connect
-          up        how long ago it was started
-          answer    time until its answer arrived, and how many hops the question made
-          sent      what its links have sent
-          copies    copies of each broadcast that it has received: 1.00 is the least
-          repaired  broadcasts that it had missed and fetched later
-          dropped   payloads that its links have lost; others repair them
+          role        supernode, candidate or leaf; relay if clients can connect
+          up          how long ago it was started
+          answer      time until its answer arrived, and how many hops the question made
+          sent        what its links have sent
+          copies      copies of each broadcast that it has received: 1.00 is the least
+          repaired    broadcasts that it had missed and fetched later
+          dropped     payloads that its links have lost; others repair them
+          encryption  of its links: tls1.3 or tls1.2 with the peers' keys, wss or akkaRemote with other certificates, or none
 
         A second table has the named subscriptions, if there are any:
-          state     running; starting, while it looks for its cursor; cursorNotSaved, while neither a file nor a member takes that; noSubscriber
-          behind    broadcasts that it has yet to confirm, or to pass over because they are of other topics
-          delay     the age of the oldest of them
-          gaps      how often it has missed messages that nobody kept any more
+          state       running; starting, while it looks for its cursor; cursorNotSaved, while neither a file nor a member takes that; noSubscriber
+          behind      broadcasts that it has yet to confirm, or to pass over because they are of other topics
+          delay       the age of the oldest of them
+          gaps        how often it has missed messages that nobody kept any more
 
         Exit code:
           0  the network answered

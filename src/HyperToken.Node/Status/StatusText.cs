@@ -8,7 +8,7 @@ namespace HyperToken.Node.Status;
 /// <summary>Shows a network as text.</summary>
 internal static class StatusText
 {
-    private static readonly string[] Columns = ["name", "role", "version", "up", "answer", "clients", "links", "sent", "delivered", "copies", "repaired", "dropped", "memory"];
+    private static readonly string[] Columns = ["name", "role", "version", "up", "answer", "clients", "links", "sent", "delivered", "copies", "repaired", "dropped", "memory", "encryption"];
     private static readonly string[] SubscriptionColumns = ["subscription", "topic", "on", "state", "behind", "delay", "unconfirmed", "gaps"];
 
     /// <param name="answer">A <see cref="NetworkView"/>, perhaps of another version.</param>
@@ -73,7 +73,15 @@ internal static class StatusText
         Text($"{node.Repaired}"),
         Text($"{node.Dropped}"),
         Text($"{node.MemoryMiB} MiB"),
+        Printable.Of(Encryption(node)),
     ];
+
+    private static string Encryption(NodeView node) => node.Encryption.Count switch
+    {
+        0 => Figure.None,
+        1 => node.Encryption.Keys.Single(),
+        _ => string.Join(", ", node.Encryption.OrderByDescending(kind => kind.Value).Select(kind => Text($"{kind.Value} {kind.Key}"))),
+    };
 
     private static string[] Row(SubscriptionView subscription, NodeView node) =>
     [

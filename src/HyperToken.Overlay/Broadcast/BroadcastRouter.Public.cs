@@ -21,7 +21,7 @@ public sealed partial class BroadcastRouter
     public ReceiveOutcome Receive(Contact from, BroadcastFrame frame, PeerNeighbours neighbours, Instant now, IPeerOutput output)
     {
         ArgumentNullException.ThrowIfNull(frame);
-        return OnPayload(from, frame, isLinkTrusted: false, new Turn(neighbours, now, output));
+        return OnPayload(from, frame, LinkTrust.None, new Turn(neighbours, now, output));
     }
 
     /// <summary>Processes a control frame of the tree plan.</summary>

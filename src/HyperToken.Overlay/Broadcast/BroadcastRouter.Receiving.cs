@@ -14,8 +14,8 @@ public sealed partial class BroadcastRouter
     /// <summary>Handles the broadcast of a contradiction. It runs while a pack is half accepted, so it must not publish anything.</summary>
     internal Action<EnvelopeBody, Turn>? OnConflict { get; init; }
 
-    /// <summary>Processes a broadcast frame. A trusted link vouches for its sender as well as a signature does.</summary>
-    internal ReceiveOutcome OnPayload(Contact from, BroadcastFrame frame, bool isLinkTrusted, Turn turn)
+    /// <summary>Processes a broadcast frame.</summary>
+    internal ReceiveOutcome OnPayload(Contact from, BroadcastFrame frame, LinkTrust trust, Turn turn)
     {
         var (header, envelope) = frame;
 
@@ -30,13 +30,13 @@ public sealed partial class BroadcastRouter
             return Refuse(count: 1, isSendersFault: SignatureChecks.IsToBlame(from));
 
         // Check before remembering: a forged message would block the real one.
-        var isUnchecked = isLinkTrusted && _memory.Signatures?.MayPostpone(from, messages[0]) == true;
+        var isUnchecked = _memory.Signatures?.MayPostpone(from, messages[0], trust, _random) == true;
         if (!isUnchecked && _memory.Signatures?.Check(from, envelope, messages) is { } verdict and not SignatureVerdict.Accepted)
             return RefuseUnproven(from, envelope, messages, verdict, turn);
 
         var isTooLong = IsAnyTooLong(messages);
         if (messages.Length > 1 && (isTooLong || known is not null || _memory.HasPartOf(envelope)))
-            return AcceptOneByOne(from, frame, isLinkTrusted, turn);
+            return AcceptOneByOne(from, frame, trust, turn);
         if (isTooLong)
             return RefuseTooLong(from, frame, messages[0], turn);
 
@@ -86,13 +86,13 @@ public sealed partial class BroadcastRouter
     }
 
     /// <summary>Handles the messages of a pack one by one, because this peer takes only some of them.</summary>
-    private ReceiveOutcome AcceptOneByOne(Contact from, BroadcastFrame pack, bool isLinkTrusted, Turn turn)
+    private ReceiveOutcome AcceptOneByOne(Contact from, BroadcastFrame pack, LinkTrust trust, Turn turn)
     {
         var outcome = ReceiveOutcome.Duplicate;
         var silent = turn with { Output = new WithoutAcks(turn.Output) };
         foreach (var single in Pack.Unpack(pack))
         {
-            var next = OnPayload(from, single, isLinkTrusted, single.Header.Id == pack.Header.Id ? turn : silent);
+            var next = OnPayload(from, single, trust, single.Header.Id == pack.Header.Id ? turn : silent);
             if (outcome != ReceiveOutcome.Malformed && next is not (ReceiveOutcome.Duplicate or ReceiveOutcome.Refused))
                 outcome = next;
         }

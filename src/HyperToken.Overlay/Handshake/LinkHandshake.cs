@@ -75,6 +75,9 @@ public sealed class LinkHandshake
     /// <summary>The other side's id. It is only a claim until <see cref="IsProven"/> is true.</summary>
     public PeerId Remote { get; private set; }
 
+    /// <summary>Whether the challenges agree on TLS. Then no proof is sent, and the handshake begins again inside TLS.</summary>
+    internal bool AgreesOnTls => TlsOffer.IsAgreed(_nonce, _theirNonce);
+
     /// <summary>Processes the next frame from the other side.</summary>
     /// <param name="frame">The frame.</param>
     /// <param name="reply">The frame to send back, or empty.</param>

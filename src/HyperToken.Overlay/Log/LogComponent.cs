@@ -57,7 +57,7 @@ internal sealed class LogComponent
         Partners = new LogPartners(context);
         Copies = new DiskCopies(context, _catalog, _file, Partners, _requests);
         _heads = new HeadExchange(context, _catalog, Partners, _requests, hasFile: store is not null);
-        _sender = new PageSender(context, _catalog, _local, Partners, _requests);
+        _sender = new PageSender(context, _catalog, _local, Partners, _requests, MayPassOn);
         _fetcher = new PageFetcher(context, _local, Partners, _requests, _signatures);
         _keepers = new CursorKeepers(context, _file, Partners, _requests);
         _catalog.Changed += stream => _readers.ForEach(reader => reader.Follow(stream));
@@ -114,10 +114,11 @@ internal sealed class LogComponent
 
         foreach (var (entry, form) in news.Envelopes)
         {
-            if (form is MessageForm.Whole or MessageForm.Unchecked)
-                OnBroadcast(entry, mayStore: form == MessageForm.Whole || (_file is not null && IsGenuine(entry)));
+            entry.IsUnchecked = form == MessageForm.Unchecked;
+            if (form is MessageForm.Whole or MessageForm.Unchecked && (_file is null || MayPassOn(entry)))
+                OnBroadcast(entry);
             else if (form == MessageForm.Chunk && _chunks.Add(entry) is { } whole)
-                OnBroadcast(whole, mayStore: true);
+                OnBroadcast(whole);
         }
     }
 
@@ -204,7 +205,7 @@ internal sealed class LogComponent
         return reader;
     }
 
-    private void OnBroadcast(LogEntry entry, bool mayStore)
+    private void OnBroadcast(LogEntry entry)
     {
         // The peer accepts unsigned messages in the name of publishers that it does not know, such as those from before its restart.
         if (_context.ChecksSignatures && _catalog.Find(entry.Stream)?.IsSigned == true && !entry.IsSigned)
@@ -213,7 +214,7 @@ internal sealed class LogComponent
             return;
         }
 
-        var stream = _local.Add(entry, mayStore);
+        var stream = _local.Add(entry);
         stream.LastAt = Instant.Max(stream.LastAt, entry.At);
         stream.Arrivals.Add(entry.Last - entry.First + 1, entry.At);
         foreach (var reader in _readers)
@@ -222,11 +223,12 @@ internal sealed class LogComponent
             Copies.OnOwnEntry(entry);
     }
 
-    private bool IsGenuine(LogEntry entry)
+    /// <summary>Whether the file or another peer may get an entry. This checks its signature if that was postponed.</summary>
+    private bool MayPassOn(LogEntry entry)
     {
-        var isGenuine = entry.Envelopes().All(envelope => _signatures!.IsGenuine(envelope, envelope.OpenAll()));
-        _context.Counters.Refused += isGenuine ? 0 : 1;
-        return isGenuine;
+        entry.IsUnchecked = entry.IsUnchecked && !entry.Envelopes().All(envelope => _signatures!.IsGenuine(envelope, envelope.OpenAll()));
+        _context.Counters.Refused += entry.IsUnchecked ? 1 : 0;
+        return !entry.IsUnchecked;
     }
 
     private void AnswerQuestions()

@@ -16,10 +16,10 @@ public sealed partial class PeerComponent
     /// The result. The host must close the link if it is <see cref="FrameVerdict.Malformed"/> or
     /// <see cref="FrameVerdict.Forged"/>.
     /// </returns>
-    public FrameVerdict Receive(Contact from, Frame frame, Instant now, IPeerOutput output) => Receive(from, frame, isLinkTrusted: false, now, output);
+    public FrameVerdict Receive(Contact from, Frame frame, Instant now, IPeerOutput output) => Receive(from, frame, LinkTrust.None, now, output);
 
-    /// <summary>Processes a frame. A trusted link vouches for its sender as well as a signature does.</summary>
-    internal FrameVerdict Receive(Contact from, Frame frame, bool isLinkTrusted, Instant now, IPeerOutput output)
+    /// <summary>Processes a frame.</summary>
+    internal FrameVerdict Receive(Contact from, Frame frame, LinkTrust trust, Instant now, IPeerOutput output)
     {
         ArgumentNullException.ThrowIfNull(from);
         ArgumentNullException.ThrowIfNull(output);
@@ -28,7 +28,7 @@ public sealed partial class PeerComponent
         if (believed is null)
             return FrameVerdict.Forged;
 
-        var verdict = Dispatch(from, believed, isLinkTrusted, turn);
+        var verdict = Dispatch(from, believed, trust, turn);
         if (verdict == FrameVerdict.Malformed)
             return verdict;
 
@@ -41,12 +41,12 @@ public sealed partial class PeerComponent
         return verdict;
     }
 
-    private FrameVerdict Dispatch(Contact from, Frame frame, bool isLinkTrusted, Turn turn)
+    private FrameVerdict Dispatch(Contact from, Frame frame, LinkTrust trust, Turn turn)
     {
         switch (frame)
         {
             case BroadcastFrame broadcast:
-                return DispatchPayload(from, broadcast, isLinkTrusted, turn);
+                return DispatchPayload(from, broadcast, trust, turn);
             case PingFrame ping:
                 turn.Send(from, new PongFrame(ping.Request));
                 break;
@@ -91,9 +91,9 @@ public sealed partial class PeerComponent
     }
 
     /// <summary>Treats a repaired broadcast like a new one, because other peers may still lack it too.</summary>
-    private FrameVerdict DispatchPayload(Contact from, BroadcastFrame frame, bool isLinkTrusted, Turn turn)
+    private FrameVerdict DispatchPayload(Contact from, BroadcastFrame frame, LinkTrust trust, Turn turn)
     {
-        var outcome = _broadcasts.OnPayload(from, frame, isLinkTrusted, turn);
+        var outcome = _broadcasts.OnPayload(from, frame, trust, turn);
         _broadcasts.ReportDistrusted(turn);
         switch (outcome)
         {

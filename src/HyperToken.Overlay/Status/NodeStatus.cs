@@ -21,6 +21,8 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     /// <summary>The most <see cref="Subscriptions"/> that an answer lists.</summary>
     internal const int MaxSubscriptions = 8;
 
+    private const int MaxEncryptions = 8;
+
     /// <summary>Whether clients can connect to it.</summary>
     public bool IsRelay { get; init; }
 
@@ -72,6 +74,9 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     /// <summary>Their number, which includes those that the answer leaves out.</summary>
     internal int SubscriptionCount { get; init; }
 
+    /// <summary>How many of its links over a network have each kind of encryption.</summary>
+    internal IReadOnlyList<KeyValuePair<string, int>> Encryption { get; init; } = [];
+
     /// <summary>The payload of the answer to a question.</summary>
     public byte[] ToPayload(ulong question)
     {
@@ -97,6 +102,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
             Hops = (uint)Hops,
             Subscriptions = { Subscriptions.Take(MaxSubscriptions).Select(Write) },
             SubscriptionCount = (uint)SubscriptionCount,
+            Encryption = { Encryption.ToDictionary(kind => kind.Key, kind => (uint)kind.Value) },
         };
         told.Linked.AddRange(Linked.Take(MaxLinked));
         return new StatusPayload { Told = told }.ToByteArray();
@@ -131,6 +137,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
             Linked = told.Linked,
             Subscriptions = [.. told.Subscriptions.Take(MaxSubscriptions).Select(Read)],
             SubscriptionCount = Int(told.SubscriptionCount),
+            Encryption = [.. told.Encryption.Where(kind => kind.Key.Length <= MaxNameLength).Take(MaxEncryptions).Select(kind => KeyValuePair.Create(kind.Key, Int(kind.Value)))],
         };
     }
 

@@ -32,11 +32,16 @@ internal sealed class CallerAddress
         _proxies = new ForwardedHeadersMiddleware(_ => Task.CompletedTask, NullLoggerFactory.Instance, Options.Create(options));
     }
 
-    /// <summary>Returns the address for which limits count. Of an IPv6 address it is the part that a provider gives to one customer.</summary>
+    /// <inheritdoc cref="Of(IPAddress)"/>
     public IPAddress Of(HttpContext context)
     {
         _proxies?.ApplyForwarders(context);
-        var address = context.Connection.RemoteIpAddress ?? IPAddress.None;
+        return Of(context.Connection.RemoteIpAddress ?? IPAddress.None);
+    }
+
+    /// <summary>Returns the address for which limits count. Of an IPv6 address it is the part that a provider gives to one customer.</summary>
+    public static IPAddress Of(IPAddress address)
+    {
         if (address.IsIPv4MappedToIPv6)
             return address.MapToIPv4();
         if (address.AddressFamily != AddressFamily.InterNetworkV6)

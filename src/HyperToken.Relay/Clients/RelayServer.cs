@@ -30,14 +30,14 @@ public sealed class RelayServer : IAsyncDisposable
 
     /// <summary>Opens the port. Clients that connect early wait until <see cref="ServeAsync"/> has started the relay.</summary>
     /// <param name="endpoint">Where to listen. With port 0 the system chooses a free port.</param>
-    /// <param name="certificate">The certificate for TLS; null if connections are not encrypted.</param>
+    /// <param name="certificate">The certificate for HTTPS; null if clients' connections are not encrypted. Peers need none.</param>
     /// <exception cref="IOException">The port is in use, the address does not belong to this machine, or a file of the certificate cannot be read.</exception>
     /// <exception cref="CryptographicException">The files hold no certificate with its private key.</exception>
     public static async Task<RelayServer> StartAsync(IPEndPoint endpoint, ServerCertificate? certificate = null)
     {
         ArgumentNullException.ThrowIfNull(endpoint);
         var server = new RelayServer(certificate is null ? null : new CertificateFiles(certificate));
-        server._server = await EdgeServer.StartAsync(endpoint, server.AnswerAsync, server.CountTurnedAway, server._certificate).ConfigureAwait(false);
+        server._server = await EdgeServer.StartAsync(endpoint, server.AnswerAsync, server._overlay.AcceptTlsAsync, server.CountTurnedAway, server._certificate).ConfigureAwait(false);
         return server;
     }
 

@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 
 namespace HyperToken.Relay.Overlay;
@@ -18,6 +19,8 @@ internal sealed class OverlayAcceptor
         _endpoint = new OverlayEndpoint(peer, _settings);
         Peer = peer;
     }
+
+    public Task AcceptTlsAsync(ConnectionContext connection) => _endpoint?.AcceptTlsAsync(connection) ?? Task.CompletedTask;
 
     public Task AnswerAsync(HttpContext context)
     {

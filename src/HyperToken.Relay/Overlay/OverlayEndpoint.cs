@@ -1,20 +1,21 @@
 using System.Net;
-using Akka.Event;
-using HyperToken.Links;
+using HyperToken.Configuration;
+using HyperToken.Links.Channels;
 using HyperToken.Links.Sockets;
+using HyperToken.Links.Tls;
 using HyperToken.Relay.Access;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 
 namespace HyperToken.Relay.Overlay;
 
-/// <summary>Accepts the WebSockets of other peers. Both sides prove their ids before the peer gets the connection.</summary>
+/// <summary>Accepts the TLS connections and WebSockets of other peers. Both sides prove their ids before the peer gets the connection.</summary>
 internal sealed class OverlayEndpoint
 {
     /// <summary>How long the other side may take to close a connection when the web server stops.</summary>
     private static readonly TimeSpan LastFrames = TimeSpan.FromSeconds(2);
 
     private readonly HyperTokenPeer _peer;
-    private readonly ILoggingAdapter _log;
     private readonly ConnectionCount _connections;
     private readonly ConnectionCount _handshakes;
     private readonly CallerAddress _callers;
@@ -27,7 +28,6 @@ internal sealed class OverlayEndpoint
 
         settings ??= OverlayListenerSettings.Of(peer);
         _peer = peer;
-        _log = Logging.GetLogger(peer.Extension.System, typeof(OverlayEndpoint));
         _connections = new ConnectionCount(settings.MaxConnections, settings.MaxConnectionsPerAddress);
         _handshakes = new ConnectionCount(settings.MaxHandshakes, settings.MaxHandshakes);
         _callers = new CallerAddress(settings.TrustedProxies);
@@ -49,22 +49,51 @@ internal sealed class OverlayEndpoint
             return;
         }
 
-        var address = _callers.Of(context);
+        if (await AdmitAsync(_callers.Of(context), () => GreetAsync(context), link => EndAsync(link, context)).ConfigureAwait(false) is var (status, reason))
+            await PlainAnswer.WriteAsync(context, status, reason).ConfigureAwait(false);
+    }
+
+    /// <summary>Accepts a connection that begins with a peer's TLS. A peer that is refused tries a WebSocket next, and learns the reason there.</summary>
+    public Task AcceptTlsAsync(ConnectionContext connection) => _peer.Settings.Link.Encryption == EncryptionPolicy.Off
+        ? Task.CompletedTask
+        : AdmitAsync(CallerAddress.Of(((IPEndPoint)connection.RemoteEndPoint!).Address), () => GreetAsync(connection), static link => link.Socket.Ended);
+
+    /// <summary>Runs a connection within the limits. Returns the status and the reason if it is refused.</summary>
+    private async Task<(int Status, string Reason)?> AdmitAsync(IPAddress address, Func<Task<Greeted?>> greet, Func<Greeted, Task> hold)
+    {
         switch (_connections.Enter(address))
         {
             case ConnectionCount.Verdict.Full:
                 _peer.Extension.Limits.Warn("hypertoken.listener.max-connections", "further peers are refused with 503");
-                await PlainAnswer.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, "Too many connections.").ConfigureAwait(false);
-                return;
+                return (StatusCodes.Status503ServiceUnavailable, "Too many connections.");
             case ConnectionCount.Verdict.TooManyFromThere:
                 _peer.Extension.Limits.Warn("hypertoken.listener.max-connections-per-address", $"further peers from {address} are refused with 429");
-                await PlainAnswer.WriteAsync(context, StatusCodes.Status429TooManyRequests, "Too many connections from this address.").ConfigureAwait(false);
-                return;
+                return (StatusCodes.Status429TooManyRequests, "Too many connections from this address.");
         }
 
         try
         {
-            await ConnectAsync(context).ConfigureAwait(false);
+            if (_handshakes.Enter(IPAddress.None) != ConnectionCount.Verdict.Welcome)
+            {
+                _peer.Extension.Limits.Warn("hypertoken.listener.max-handshakes", "further peers are refused with 503");
+                return (StatusCodes.Status503ServiceUnavailable, "Too many handshakes in progress.");
+            }
+
+            Greeted? greeted;
+            try
+            {
+                greeted = await greet().ConfigureAwait(false);
+            }
+            finally
+            {
+                _handshakes.Leave(IPAddress.None);
+            }
+
+            // The server closes the connection when this ends.
+            if (greeted is not null)
+                await hold(greeted).ConfigureAwait(false);
+
+            return null;
         }
         finally
         {
@@ -72,47 +101,24 @@ internal sealed class OverlayEndpoint
         }
     }
 
-    private async Task ConnectAsync(HttpContext context)
-    {
-        if (_handshakes.Enter(IPAddress.None) != ConnectionCount.Verdict.Welcome)
-        {
-            _peer.Extension.Limits.Warn("hypertoken.listener.max-handshakes", "further peers are refused with 503");
-            await PlainAnswer.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, "Too many handshakes in progress.").ConfigureAwait(false);
-            return;
-        }
-
-        WebSocketChannel? channel;
-        try
-        {
-            channel = await GreetAsync(context).ConfigureAwait(false);
-        }
-        finally
-        {
-            _handshakes.Leave(IPAddress.None);
-        }
-
-        // The server closes the connection when the request ends.
-        if (channel is not null)
-            await EndAsync(channel, context).ConfigureAwait(false);
-    }
-
     /// <summary>Waits until the connection has ended, and ends it when a stopping web server has answered its last requests.</summary>
-    private async Task EndAsync(WebSocketChannel channel, HttpContext context)
+    private async Task EndAsync(Greeted link, HttpContext context)
     {
-        await channel.Ended.WaitAsync(HostStop.Of(context)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!channel.Ended.IsCompleted)
-            await RunningRequests.WaitForOthersAsync(context, channel.Ended).ConfigureAwait(false);
-        if (channel.Ended.IsCompleted)
+        var ended = link.Socket.Ended;
+        await ended.WaitAsync(HostStop.Of(context)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!ended.IsCompleted)
+            await RunningRequests.WaitForOthersAsync(context, ended).ConfigureAwait(false);
+        if (ended.IsCompleted)
             return;
 
-        _peer.HangUp(channel);
-        if (await Task.WhenAny(channel.Ended, Task.Delay(LastFrames)).ConfigureAwait(false) != channel.Ended)
+        _peer.HangUp(link.Channel);
+        if (await Task.WhenAny(ended, Task.Delay(LastFrames)).ConfigureAwait(false) != ended)
             context.Abort();
 
-        await channel.Ended.ConfigureAwait(false);
+        await ended.ConfigureAwait(false);
     }
 
-    private async Task<WebSocketChannel?> GreetAsync(HttpContext context)
+    private async Task<Greeted?> GreetAsync(HttpContext context)
     {
         var link = _peer.Settings.Link;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(_peer.Stopped, context.RequestAborted, HostStop.Of(context));
@@ -120,21 +126,24 @@ internal sealed class OverlayEndpoint
         var socket = await context.WebSockets.AcceptWebSocketAsync(
             new WebSocketAcceptContext { SubProtocol = IsPeer(context) ? WebSocketDialler.Protocol : null, KeepAliveInterval = link.KeepAlive, KeepAliveTimeout = link.KeepAlive }).ConfigureAwait(false);
         var connection = context.Connection;
-        var channel = new WebSocketChannel(socket, $"{connection.RemoteIpAddress}:{connection.RemotePort}", link.PipeBytes);
-        try
-        {
-            var remote = await _peer.Handshake.RunAsync(channel, isDialler: false, expected: null, limit.Token).ConfigureAwait(false);
-            _peer.Accept(channel, remote);
-        }
-        catch (Exception failure) when (failure is DialException or OperationCanceledException or IOException or InvalidOperationException)
-        {
-            if (failure is DialException { IsTwin: true })
-                _peer.Extension.Limits.WarnOfTwin(failure.Message);
-            else
-                _log.Debug("Peer {Peer} has refused a connection from {Remote}: {Cause}", _peer.Id.ShortId, channel.RemoteName, failure.Message);
-            channel.Close(LinkCloseReason.Faulty);
-        }
-
-        return channel;
+        var channel = new WebSocketChannel(socket, $"{connection.RemoteIpAddress}:{connection.RemotePort}", link.PipeBytes, context.Request.IsHttps);
+        return new Greeted(channel, (await _peer.AcceptAsync(channel, limit.Token).ConfigureAwait(false))?.Channel ?? channel);
     }
+
+    private async Task<Greeted?> GreetAsync(ConnectionContext connection)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(_peer.Stopped);
+        limit.CancelAfter(_peer.Settings.Link.HandshakeTimeout);
+        var stream = new PipeStream(connection.Transport.Input, connection.Transport.Output, close: null);
+        if (await _peer.AcceptTlsAsync(stream, $"{connection.RemoteEndPoint}", limit.Token).ConfigureAwait(false) is not { } channel)
+            return null;
+
+        await _peer.AcceptAsync(channel, limit.Token).ConfigureAwait(false);
+        return new Greeted(channel, channel);
+    }
+
+    /// <summary>A connection after its handshake, whether that has succeeded or not.</summary>
+    /// <param name="Socket">The channel on the server's connection.</param>
+    /// <param name="Channel">The channel of the link, which may be TLS inside the other.</param>
+    private sealed record Greeted(SocketChannel Socket, IByteChannel Channel);
 }

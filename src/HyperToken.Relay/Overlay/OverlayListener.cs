@@ -4,9 +4,8 @@ using Microsoft.AspNetCore.Http;
 namespace HyperToken.Relay.Overlay;
 
 /// <summary>
-/// Runs a web server at which other peers connect to a peer, at the path <c>/overlay</c>. Monitors and load balancers ask for <c>/health</c> and
-/// <c>/ready</c>. An application with its own web server maps the path there
-/// instead: see <see cref="OverlayRoute"/>.
+/// Runs a web server at which other peers connect to a peer: with TLS, or by WebSocket at the path <c>/overlay</c>. Monitors and load balancers
+/// ask for <c>/health</c> and <c>/ready</c>. An application with its own web server maps the path there instead: see <see cref="OverlayRoute"/>.
 /// </summary>
 public sealed class OverlayListener : IAsyncDisposable
 {
@@ -30,7 +29,7 @@ public sealed class OverlayListener : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(endpoint);
         var served = new OverlayAcceptor(settings);
         var status = new StatusPages("peer");
-        return new OverlayListener(await EdgeServer.StartAsync(endpoint, AnswerAsync, () => FileLimit.Warn(served.Peer)).ConfigureAwait(false), served);
+        return new OverlayListener(await EdgeServer.StartAsync(endpoint, AnswerAsync, served.AcceptTlsAsync, () => FileLimit.Warn(served.Peer)).ConfigureAwait(false), served);
 
         Task AnswerAsync(HttpContext context)
         {

@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using HyperToken.Links.Tls;
 
 namespace HyperToken.Relay;
 
@@ -124,13 +125,7 @@ internal sealed class CertificateFiles
     {
         var others = new X509Certificate2Collection();
         others.ImportFromPemFile(_files.Path);
-        var certificate = X509Certificate2.CreateFromPemFile(_files.Path, _files.KeyPath);
-        if (!OperatingSystem.IsWindows())
-            return (certificate, others);
-
-        // Windows encrypts only with keys that come from its own store or a PFX.
-        using (certificate)
-            return (X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pfx), password: null), others);
+        return (PeerCertificate.Loadable(X509Certificate2.CreateFromPemFile(_files.Path, _files.KeyPath)), others);
     }
 
     private (X509Certificate2 Certificate, X509Certificate2Collection Others) LoadPfx()

@@ -38,8 +38,6 @@ internal sealed class FakeLink(int number) : ILink
 
     public bool IsFaulty => false;
 
-    public bool IsTrusted => false;
-
     public bool IsDialled { get; init; }
 
     public Instant LastUsed { get; private set; }

@@ -18,12 +18,12 @@ internal sealed class ClusterNodes : IAsyncDisposable
     /// <summary>How many bytes the first node has given to its connections.</summary>
     public long SentByFirst => SentBytes.Of(_nodes[0].System);
 
-    public static async Task<ClusterNodes> StartAsync(int count, DeliveryCount deliveries)
+    public static async Task<ClusterNodes> StartAsync(int count, bool isDirect, DeliveryCount deliveries)
     {
         var nodes = new ClusterNodes();
-        var first = await StartNodeAsync(seed: null, deliveries);
+        var first = await StartNodeAsync(seed: null, isDirect, deliveries);
         nodes._nodes.Add(first);
-        nodes._nodes.AddRange(await Task.WhenAll(Enumerable.Range(1, count - 1).Select(_ => StartNodeAsync(Membership.Get(first.System).SelfAddress, deliveries))));
+        nodes._nodes.AddRange(await Task.WhenAll(Enumerable.Range(1, count - 1).Select(_ => StartNodeAsync(Membership.Get(first.System).SelfAddress, isDirect, deliveries))));
         return nodes;
     }
 
@@ -38,7 +38,7 @@ internal sealed class ClusterNodes : IAsyncDisposable
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_nodes.Select(node => node.System.Terminate()));
 
-    private static async Task<(ActorSystem System, IActorRef Mediator, ClusterPeer Peer)> StartNodeAsync(Address? seed, DeliveryCount deliveries)
+    private static async Task<(ActorSystem System, IActorRef Mediator, ClusterPeer Peer)> StartNodeAsync(Address? seed, bool isDirect, DeliveryCount deliveries)
     {
         var system = ActorSystem.Create("cluster", $$"""
             akka {
@@ -52,6 +52,7 @@ internal sealed class ClusterNodes : IAsyncDisposable
                 adapters.counted = "{{typeof(SentBytes).FullName}},HyperToken.Benchmarks"
               }
             }
+            hypertoken.link.cluster-port = {{(isDirect ? "0" : "off")}}
             hypertoken.hyperion.types = ["{{typeof(Payload.HyperionOrder).AssemblyQualifiedName}}"]
             """);
         if (system.Serialization.FindSerializerForType(typeof(Payload.HyperionOrder)) is NewtonSoftJsonSerializer)

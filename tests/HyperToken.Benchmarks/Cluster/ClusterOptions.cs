@@ -5,7 +5,7 @@ namespace HyperToken.Benchmarks.Cluster;
 /// <summary>What the verb <c>cluster</c> was asked for.</summary>
 internal sealed record ClusterOptions
 {
-    public const string Usage = "cluster [--nodes 5,20,50] [--deliveries 100000] [--in-flight 64,1024] [--bytes 256] [--rounds 3] [--messages bytes|records]";
+    public const string Usage = "cluster [--nodes 5,20,50] [--deliveries 100000] [--in-flight 64,1024] [--bytes 256] [--rounds 3] [--messages bytes|records] [--links remote|direct]";
 
     /// <summary>The sizes of the clusters.</summary>
     public IReadOnlyList<int> Nodes { get; private init; } = [5, 20, 50];
@@ -21,6 +21,9 @@ internal sealed record ClusterOptions
 
     /// <summary>Whether the messages are typical records, with JSON and with Hyperion, instead of bytes.</summary>
     public bool Records { get; private init; }
+
+    /// <summary>Whether HyperToken's links are connections of their own, instead of Akka.Remote.</summary>
+    public bool IsDirect { get; private init; }
 
     /// <summary>Rounds, each with every measurement once.</summary>
     public int Rounds { get; private init; } = 3;
@@ -42,6 +45,7 @@ internal sealed record ClusterOptions
             ("--bytes", [>= 4 and <= 1_000_000]) => options with { Bytes = numbers[0] },
             ("--rounds", [>= 1 and <= 100]) => options with { Rounds = numbers[0] },
             ("--messages", _) when value is "bytes" or "records" => options with { Records = value == "records" },
+            ("--links", _) when value is "remote" or "direct" => options with { IsDirect = value == "direct" },
             _ => null,
         };
     }

@@ -41,7 +41,7 @@ internal static class ClusterRun
         foreach (var size in options.Nodes)
         {
             var count = new DeliveryCount();
-            await using var nodes = await ClusterNodes.StartAsync(size, count);
+            await using var nodes = await ClusterNodes.StartAsync(size, options.IsDirect, count);
             foreach (var isHyperToken in (bool[])[false, true])
                 await GreetAsync(nodes, count, isHyperToken);
 
@@ -73,7 +73,7 @@ internal static class ClusterRun
             results.Add((await PublishAsync(nodes, count, isHyperToken: false, load), await PublishAsync(nodes, count, isHyperToken: true, load)));
 
         if (load.InFlight == 1)
-            return [RowOf("ms to the last subscriber", figures => figures.Milliseconds), RowOf("bytes that the publisher sends", figures => figures.SentBytes, isMain: false)];
+            return [RowOf("ms to the last subscriber", figures => figures.Milliseconds), RowOf("bytes that the publisher gives Akka.Remote", figures => figures.SentBytes, isMain: false)];
 
         return
         [

@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Wire;
@@ -77,6 +78,26 @@ public sealed class HostileLogTests : ServiceTest
         Run(5);
         Assert.Equal([1, 2, 3], NumbersOf(subscriber));
         Assert.NotEqual(0, ReportOf(node).Counters.Refused);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_wrongly_signed_message_from_a_trusted_link_should_be_neither_stored_nor_passed_on(bool hasFile)
+    {
+        Service.Signs = true;
+        var (node, asker) = (FreePeer(hasFile), FreePeer());
+        using var keys = KeyPair.Generate();
+        EnvelopeBody[] signed = [new(keys.Id, Incarnation: 1, Sequence: 1, CreatedMicros: 0, "event", new byte[1])];
+        var envelope = Envelope.Seal([signed[0] with { Type = "other" }], new MessageSigner(keys).Prove(signed));
+        Receive(node, envelope, MessageForm.Unchecked);
+        var pages = new List<Page>();
+        node.Lie = message => pages.AddRange(message.Page is null ? [] : [message.Page]);
+        Send(asker, node, new LogMessage { Read = new ReadPage { Stream = envelope.Stream.ToBytes(), First = 1, Last = 1 } });
+        Run(1);
+
+        Assert.Empty(Assert.Single(pages).Entries);
+        Assert.NotEqual(true, node.Store?.Has(envelope.Stream, 1));
     }
 
     [Fact]
@@ -183,11 +204,13 @@ public sealed class HostileLogTests : ServiceTest
         Assert.Contains(Service.Lives.Values, life => life.Log.Report().Counters.Refused > 0);
     }
 
-    private static void ReceiveUnsigned(ServiceNode node, PeerId origin, ulong number)
+    private static void ReceiveUnsigned(ServiceNode node, PeerId origin, ulong number) =>
+        Receive(node, Envelope.Seal(new EnvelopeBody(origin, Incarnation: 1, number, CreatedMicros: 0, "event", new byte[1])), MessageForm.Whole);
+
+    private static void Receive(ServiceNode node, Envelope envelope, MessageForm form)
     {
-        var envelope = Envelope.Seal(new EnvelopeBody(origin, Incarnation: 1, number, CreatedMicros: 0, "event", new byte[1]));
-        var entry = new LogEntry(envelope.Stream, number, number, node.Life.Log.Now, envelope.Bytes, IsChunked: false);
-        node.Life.Do(() => node.Life.Log.Post(log => log.OnNews(new LogNews([(entry, MessageForm.Whole)], []))));
+        var entry = new LogEntry(envelope.Stream, envelope.Sequence, envelope.Sequence, node.Life.Log.Now, envelope.Bytes, IsChunked: false);
+        node.Life.Do(() => node.Life.Log.Post(log => log.OnNews(new LogNews([(entry, form)], []))));
     }
 
     private void Distort(IMessage message)

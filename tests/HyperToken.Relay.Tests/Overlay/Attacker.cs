@@ -9,15 +9,11 @@ namespace HyperToken.Relay.Tests.Overlay;
 /// <summary>Whoever has a key gets a link. This one writes what it likes on it, and reads nothing.</summary>
 internal sealed class Attacker : IAsyncDisposable
 {
-    private readonly WebSocketChannel _channel;
+    private readonly SocketChannel _channel;
 
-    private Attacker(WebSocketChannel channel) => _channel = channel;
+    private Attacker(SocketChannel channel) => _channel = channel;
 
-    public static async Task<Attacker> ConnectAsync(NetworkPeer victim, KeyPair keys)
-    {
-        var (channel, _) = await new WebSocketDialler(keys, new RecentChallenges(), victim.Peer.Settings).DialAsync(victim.Address, victim.Peer.Id, default);
-        return new Attacker(channel);
-    }
+    public static async Task<Attacker> ConnectAsync(NetworkPeer victim, KeyPair keys) => new(await Neighbour.DialAsync(victim.Peer, victim.Address, keys));
 
     public async Task SendAsync(Frame frame)
     {

@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using HyperToken.Links;
 using HyperToken.Links.Sockets;
-using HyperToken.Overlay.Identity;
 using HyperToken.Relay.Clients;
 
 namespace HyperToken.Relay.Tests.Overlay;
@@ -36,11 +35,10 @@ public sealed class DialFailureTests
     {
         await using var peer = await NetworkPeer.StartAsync("hypertoken.link.handshake-timeout = 5 s");
         await using var named = await NetworkPeer.StartAsync();
-        using var keys = KeyPair.Generate();
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();
         var resolved = new TaskCompletionSource<IPAddress[]>();
-        var dialler = new WebSocketDialler(keys, new RecentChallenges(), peer.Peer.Settings) { Resolve = (_, _) => resolved.Task };
+        var dialler = DiallerOf(peer, new TcpDialler(TimeSpan.FromSeconds(5)) { Resolve = (_, _) => resolved.Task });
 
         // The name server answers only when a later dial has run out of time.
         var dialling = dialler.DialAsync($"ws://slow.test:{named.Listener.Endpoint.Port}/overlay", expected: null, default);
@@ -56,15 +54,13 @@ public sealed class DialFailureTests
     public async Task Silent_name_servers_should_not_be_taken_for_a_silent_peer()
     {
         await using var peer = await NetworkPeer.StartAsync();
-        var dialler = new WebSocketDialler(peer.Peer.Keys!, new RecentChallenges(), peer.Peer.Settings)
-        {
-            Resolve = (_, _) => new TaskCompletionSource<IPAddress[]>().Task,
-            ResolveLimit = TimeSpan.Zero,
-        };
+        var dialler = DiallerOf(peer, new TcpDialler(Patience.Limit) { Resolve = (_, _) => new TaskCompletionSource<IPAddress[]>().Task, ResolveLimit = TimeSpan.Zero });
 
         var failure = await Assert.ThrowsAsync<DialException>(() => dialler.DialAsync("ws://slow.test/overlay", expected: null, default));
         Assert.Contains("no name server has answered for slow.test", failure.Message);
     }
+
+    private static UrlDialler DiallerOf(NetworkPeer peer, TcpDialler tcp) => new(peer.Peer.Authentication, peer.Peer.Settings.Link) { Tcp = tcp };
 
     private static async Task<string> FailureAsync(NetworkPeer from, string address) =>
         (await Assert.ThrowsAsync<DialException>(() => from.Peer.IntroduceAsync(address))).Message;

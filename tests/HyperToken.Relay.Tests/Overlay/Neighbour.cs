@@ -10,21 +10,33 @@ namespace HyperToken.Relay.Tests.Overlay;
 internal sealed class Neighbour : IAsyncDisposable
 {
     private readonly KeyPair _keys;
-    private readonly WebSocketChannel _channel;
+    private readonly SocketChannel _channel;
     private readonly FrameReader _reader;
 
-    private Neighbour(KeyPair keys, WebSocketChannel channel) =>
+    private Neighbour(KeyPair keys, SocketChannel channel) =>
         (_keys, _channel, _reader) = (keys, channel, new FrameReader(channel.Input, FrameCodec.DefaultMaxFrameBytes));
 
     /// <summary>Connects at an address, and waits until the peer there knows of the link.</summary>
     public static async Task<Neighbour> ConnectAsync(HyperTokenPeer peer, string address, KeyPair? keys = null)
     {
         keys ??= KeyPair.Generate();
-        var (channel, _) = await new WebSocketDialler(keys, new RecentChallenges(), peer.Settings).DialAsync(address, peer.Id, default);
+        var channel = await DialAsync(peer, address, keys);
         var hello = new HelloFrame(Contact.Sign(keys, Contact.NoAddress, ContactMode.Leaf));
         await new FrameWriter(channel.Output, flushBytes: 1 << 16).WriteAsync([FrameCodec.Encode(hello)], lastWord: null);
         await Patience.UntilAsync(async () => (await peer.InspectAsync()).Links.Any(contact => contact.Id == keys.Id), "the peer has the link");
         return new Neighbour(keys, channel);
+    }
+
+    /// <summary>Connects at an address, and only proves a key.</summary>
+    public static async Task<SocketChannel> DialAsync(HyperTokenPeer peer, string address, KeyPair keys) =>
+        (SocketChannel)(await new UrlDialler(new PeerAuthentication(keys, peer.Settings), peer.Settings.Link).DialAsync(address, peer.Id, default)).Channel;
+
+    /// <summary>Sends a probe, and waits for its answer.</summary>
+    public async Task ProbeAsync()
+    {
+        await new FrameWriter(_channel.Output, flushBytes: 1 << 16).WriteAsync([KeepAlive.Probe], lastWord: null);
+        while (await _reader.NextAsync().AsTask().WaitAsync(Patience.Limit) is var read && !KeepAlive.Is(read.Frame, KeepAlive.Answer))
+            Assert.Null(read.End);
     }
 
     /// <summary>Reads to the end of the stream.</summary>
@@ -37,6 +49,8 @@ internal sealed class Neighbour : IAsyncDisposable
             var read = await _reader.NextAsync().AsTask().WaitAsync(Patience.Limit);
             if (read.End is { } end)
                 return (last, end.Reason);
+            if (KeepAlive.Is(read.Frame, KeepAlive.Probe))
+                continue;
 
             Assert.Equal(FrameError.None, FrameCodec.TryDecode(read.Frame, FrameCodec.DefaultMaxFrameBytes, out last));
         }

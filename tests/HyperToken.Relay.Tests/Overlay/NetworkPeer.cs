@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Security.Authentication;
 using System.Text;
 using Akka.Actor;
+using HyperToken.Inspection;
 using HyperToken.Overlay.Identity;
 using HyperToken.Peers;
 using HyperToken.Relay.Overlay;
@@ -28,7 +30,8 @@ internal sealed class NetworkPeer : IAsyncDisposable
     /// <summary>The texts of the messages it was given, in order.</summary>
     public ConcurrentQueue<string> Received { get; } = new();
 
-    public static async Task<NetworkPeer> StartAsync(string config = "", KeyPair? keys = null, int port = 0, OverlayListenerSettings? settings = null, IPAddress? address = null)
+    public static async Task<NetworkPeer> StartAsync(
+        string config = "", KeyPair? keys = null, int port = 0, OverlayListenerSettings? settings = null, IPAddress? address = null, SslProtocols tls = SslProtocols.None)
     {
         keys ??= KeyPair.Generate();
 
@@ -36,7 +39,9 @@ internal sealed class NetworkPeer : IAsyncDisposable
         var endpoint = new IPEndPoint(address ?? IPAddress.Loopback, port == 0 ? Ports.Free() : port);
         var listener = await OverlayListener.StartAsync(endpoint, settings);
         var system = ActorSystem.Create("test", $"akka {{ loglevel = WARNING, stdout-loglevel = OFF }}\n{LongTimeouts.Handshake}\n{config}");
-        var peer = await HyperTokenExtension.For(system).StartPeerAsync(new PeerOptions { Keys = keys, Address = $"ws://{listener.Endpoint}" });
+        var usual = system.HyperToken().Settings;
+        var peer = await system.HyperToken().StartPeerAsync(
+            new PeerOptions { Keys = keys, Address = $"ws://{listener.Endpoint}", Settings = usual with { Link = usual.Link with { TlsVersions = tls } } });
         listener.Serve(peer);
         var started = new NetworkPeer(system, keys, listener, peer);
         await peer.SubscribeAsync(started.Hear);
@@ -44,6 +49,9 @@ internal sealed class NetworkPeer : IAsyncDisposable
     }
 
     public async Task JoinAsync(NetworkPeer seed) => await Peer.JoinAsync(await Peer.IntroduceAsync(seed.Address));
+
+    /// <summary>Returns the transport and the encryption of each link.</summary>
+    public async Task<string[]> CarriersAsync() => [.. (await new PeerInspector(Peer).LinksAsync()).Links.Select(link => $"{link.Transport} {link.Encryption}")];
 
     public Task BroadcastAsync(string text) => Peer.BroadcastAsync("text", Encoding.UTF8.GetBytes(text));
 

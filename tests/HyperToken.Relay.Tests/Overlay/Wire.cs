@@ -1,10 +1,14 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using System.Text;
 
 namespace HyperToken.Relay.Tests.Overlay;
 
-/// <summary>A way to a listener that can be cut as a cable is: whoever is connected then hears nothing more, not even that. New connections work.</summary>
+/// <summary>
+/// A way to a listener that records what passes, can change it, and can be cut as a cable is: whoever is connected then hears nothing more, not even
+/// that. New connections work.
+/// </summary>
 internal sealed class Wire : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
@@ -12,6 +16,7 @@ internal sealed class Wire : IAsyncDisposable
     private readonly CancellationTokenSource _end = new();
     private readonly ConcurrentBag<Task> _running = [];
     private CancellationTokenSource _cut = new();
+    private Func<byte[], byte[]>? _changeOnce;
 
     public Wire(IPEndPoint to)
     {
@@ -22,6 +27,23 @@ internal sealed class Wire : IAsyncDisposable
 
     public string Address => $"ws://{_listener.LocalEndpoint}";
 
+    /// <summary>Whether it closes connections that begin with TLS, as a proxy for HTTP does.</summary>
+    public bool RefusesTls { get; init; }
+
+    /// <summary>Changes everything that passes.</summary>
+    public Func<byte[], byte[]> Change { get; init; } = bytes => bytes;
+
+    public ConcurrentQueue<byte[]> ToListener { get; } = [];
+
+    public ConcurrentQueue<byte[]> FromListener { get; } = [];
+
+    /// <summary>Whether a text has passed in either direction.</summary>
+    public bool HasSeen(string text) => ((IEnumerable<byte[]>[])[ToListener, FromListener])
+        .Any(pieces => pieces.SelectMany(piece => piece).ToArray().AsSpan().IndexOf(Encoding.UTF8.GetBytes(text)) >= 0);
+
+    /// <summary>Changes the next bytes for the listener.</summary>
+    public void ChangeOnce(Func<byte[], byte[]> change) => _changeOnce = change;
+
     public void Cut() => Interlocked.Exchange(ref _cut, new CancellationTokenSource()).Cancel();
 
     public async ValueTask DisposeAsync()
@@ -30,6 +52,16 @@ internal sealed class Wire : IAsyncDisposable
         _listener.Stop();
         while (_running.TryTake(out var running))
             await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private static async Task CopyAsync(Stream from, Stream to, ConcurrentQueue<byte[]> record, Func<byte[], byte[]> change, CancellationToken stop)
+    {
+        var buffer = new byte[64 << 10];
+        while (await from.ReadAsync(buffer, stop) is > 0 and var count)
+        {
+            record.Enqueue(buffer[..count]);
+            await to.WriteAsync(change(buffer[..count]), stop);
+        }
     }
 
     private async Task AcceptAsync()
@@ -44,8 +76,14 @@ internal sealed class Wire : IAsyncDisposable
         using (near)
         using (var stop = CancellationTokenSource.CreateLinkedTokenSource(cut, _end.Token))
         {
+            var first = new byte[1];
+            if (RefusesTls && await near.Client.ReceiveAsync(first, SocketFlags.Peek, _end.Token) == 1 && first is [22])
+                return;
+
             await far.ConnectAsync(_to, _end.Token);
-            await Task.WhenAny(near.GetStream().CopyToAsync(far.GetStream(), stop.Token), far.GetStream().CopyToAsync(near.GetStream(), stop.Token));
+            await Task.WhenAny(
+                CopyAsync(near.GetStream(), far.GetStream(), ToListener, bytes => Interlocked.Exchange(ref _changeOnce, null)?.Invoke(bytes) ?? Change(bytes), stop.Token),
+                CopyAsync(far.GetStream(), near.GetStream(), FromListener, Change, stop.Token));
             if (cut.IsCancellationRequested)
                 await Task.Delay(Timeout.Infinite, _end.Token);
         }

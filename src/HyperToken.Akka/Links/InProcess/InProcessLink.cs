@@ -45,8 +45,6 @@ internal sealed class InProcessLink : ILink
 
     public bool IsFaulty => _isFaulty;
 
-    public bool IsTrusted => false;
-
     public Instant LastUsed => new(Volatile.Read(ref _lastUsed));
 
     private long QueuedFrames => Volatile.Read(ref _framesOut) - Volatile.Read(ref _other._framesIn);

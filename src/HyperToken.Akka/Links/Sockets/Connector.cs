@@ -79,8 +79,8 @@ internal sealed class Connector(IReadOnlyList<IDialler> diallers, Dials dials, I
     private DialFailed Failed(Contact contact, Exception failure)
     {
         // Contacts that are gone are routine. A wrong certificate stays until an operator replaces it.
-        if (failure is DialException { IsTlsFailure: true })
-            limits.WarnOf(nameof(DialException.IsTlsFailure), failure.Message);
+        if (failure is DialException { NeedsOperator: true })
+            limits.WarnOf(nameof(DialException.NeedsOperator), failure.Message);
 
         return new DialFailed(contact, failure.Message);
     }

@@ -1,133 +1,39 @@
-using System.IO.Pipelines;
 using System.Net.WebSockets;
+using System.Runtime.CompilerServices;
 using HyperToken.Links.Channels;
 
 namespace HyperToken.Links.Sockets;
 
-/// <summary>
-/// Makes a byte stream of a WebSocket: the contents of its binary messages, one after the other. A bounded pipe for each direction makes a fast
-/// writer wait for a slow reader. The channel ends when both directions have ended. After <see cref="Finish"/> it sends what was written, for a
-/// few seconds at most, and then ends.
-/// </summary>
-internal sealed class WebSocketChannel : IByteChannel
+/// <summary>Makes a byte stream of a WebSocket: the contents of its binary messages, one after the other.</summary>
+internal sealed class WebSocketChannel : SocketChannel, IByteChannel
 {
-    private const int ReadBytes = 4096;
-    private static readonly TimeSpan LastSends = TimeSpan.FromSeconds(2);
+    private const int PieceBytes = 16 << 10;
 
     private readonly WebSocket _socket;
-    private readonly Pipe _in;
-    private readonly Pipe _out;
-    private readonly CancellationTokenSource _stop = new();
-    private volatile bool _isFinished;
-    private volatile bool _isSent;
 
     /// <param name="socket">An open socket. The channel owns it from now on.</param>
     /// <param name="remoteName">A name for the other side, for actors and logs.</param>
     /// <param name="bytes">About how many bytes may wait in either direction.</param>
-    public WebSocketChannel(WebSocket socket, string remoteName, int bytes)
+    /// <param name="isSecure">Whether this end of the socket uses <c>wss://</c>.</param>
+    public WebSocketChannel(WebSocket socket, string remoteName, int bytes, bool isSecure)
+        : base(remoteName, bytes, PieceBytes)
     {
-        _socket = socket;
-        RemoteName = remoteName;
-
-        // Either reader only hands bytes on, which takes less time than waking another thread.
-        var options = new PipeOptions(
-            readerScheduler: PipeScheduler.Inline, pauseWriterThreshold: bytes, resumeWriterThreshold: bytes / 2, useSynchronizationContext: false);
-        (_in, _out) = (new Pipe(options), new Pipe(options));
-        Ended = RunAsync();
+        (_socket, Carrier) = (socket, Carrier.WebSocket(isSecure));
+        Start();
     }
 
-    public string RemoteName { get; }
+    public Carrier Carrier { get; }
 
-    public PipeReader Input => _in.Reader;
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    protected override async ValueTask<int?> ReceiveAsync(Memory<byte> buffer, CancellationToken stop) =>
+        await _socket.ReceiveAsync(buffer, stop).ConfigureAwait(false) is { MessageType: WebSocketMessageType.Binary } received ? received.Count : null;
 
-    public PipeWriter Output => _out.Writer;
+    protected override ValueTask SendAsync(ReadOnlyMemory<byte> bytes, CancellationToken stop) =>
+        _socket.SendAsync(bytes, WebSocketMessageType.Binary, endOfMessage: true, stop);
 
-    /// <summary>Ends when the channel has closed its socket.</summary>
-    public Task Ended { get; }
+    protected override Task EndSendingAsync(CancellationToken stop) => _socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, stop);
 
-    public void Finish()
-    {
-        _isFinished = true;
-        _stop.CancelAfter(_isSent ? TimeSpan.Zero : LastSends);
-    }
+    protected override void Release() => _socket.Dispose();
 
-    /// <summary>Closes a channel that no link uses yet.</summary>
-    public void Close(LinkCloseReason reason)
-    {
-        Input.Complete();
-        Output.Complete();
-        Finish();
-    }
-
-    private async Task RunAsync()
-    {
-        // The constructor must return before the socket is used.
-        await Task.Yield();
-        var receiving = ReceiveAsync();
-        try
-        {
-            await SendAsync().ConfigureAwait(false);
-            _isSent = true;
-            if (_isFinished)
-                await _stop.CancelAsync().ConfigureAwait(false);
-        }
-        finally
-        {
-            await receiving.ConfigureAwait(false);
-            _socket.Dispose();
-        }
-    }
-
-    private async Task ReceiveAsync()
-    {
-        try
-        {
-            while (true)
-            {
-                var received = await _socket.ReceiveAsync(_in.Writer.GetMemory(ReadBytes), _stop.Token).ConfigureAwait(false);
-                if (received.MessageType != WebSocketMessageType.Binary)
-                    break;
-
-                _in.Writer.Advance(received.Count);
-                var flushed = await _in.Writer.FlushAsync(_stop.Token).ConfigureAwait(false);
-                if (flushed.IsCompleted)
-                    break;
-            }
-        }
-        catch (Exception lost) when (lost is WebSocketException or OperationCanceledException or ObjectDisposedException or IOException)
-        {
-            // The reader notices: its stream ends without a last word.
-        }
-        finally
-        {
-            await _in.Writer.CompleteAsync().ConfigureAwait(false);
-        }
-    }
-
-    private async Task SendAsync()
-    {
-        try
-        {
-            var isLast = false;
-            while (!isLast)
-            {
-                var read = await _out.Reader.ReadAsync(_stop.Token).ConfigureAwait(false);
-                isLast = read.IsCompleted;
-                foreach (var piece in read.Buffer)
-                    await _socket.SendAsync(piece, WebSocketMessageType.Binary, endOfMessage: true, _stop.Token).ConfigureAwait(false);
-
-                _out.Reader.AdvanceTo(read.Buffer.End);
-            }
-
-            await _socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, _stop.Token).ConfigureAwait(false);
-        }
-        catch (Exception lost) when (lost is WebSocketException or OperationCanceledException or ObjectDisposedException or IOException or InvalidOperationException)
-        {
-            // The writer notices at its next flush.
-        }
-        finally
-        {
-            await _out.Reader.CompleteAsync().ConfigureAwait(false);
-        }
-    }
+    protected override bool IsLoss(Exception failure) => failure is WebSocketException || base.IsLoss(failure);
 }

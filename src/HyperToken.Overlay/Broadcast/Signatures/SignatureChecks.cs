@@ -19,6 +19,8 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
     /// <summary>Half of the number of remembered origins. When the newer half is full, the older one is dropped.</summary>
     private const int HalfCapacity = 512;
 
+    private const int SampleEvery = 8;
+
     /// <summary>Anybody can send unsigned messages in the name of others, and must not cause many lookups by that.</summary>
     private static readonly TimeSpan DoubtInterval = TimeSpan.FromSeconds(1);
 
@@ -37,8 +39,13 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
     /// Whether a message that came over a trusted link may be delivered before its signature is checked. The link vouches only for the
     /// sender's own messages.
     /// </summary>
-    public bool MayPostpone(Contact from, EnvelopeBody body) =>
-        policy == SignaturePolicy.On && body is { Proof: not null, Chunk: null } && body.Origin == from.Id;
+    /// <remarks>
+    /// A peer that holds a wrongly signed message cannot pass it on, and others take that for a broken promise. So that strangers cannot plant
+    /// many, it checks a random sample of their messages at once, and all of them once it has seen a forgery.
+    /// </remarks>
+    public bool MayPostpone(Contact from, EnvelopeBody body, LinkTrust trust, RandomSource random) =>
+        trust != LinkTrust.None && policy == SignaturePolicy.On && body is { Proof: not null, Chunk: null } && body.Origin == from.Id
+        && (trust == LinkTrust.Cluster || (counters.MessagesForged == 0 && random.Next(SampleEvery) > 0));
 
     /// <summary>Checks a message or a pack.</summary>
     /// <param name="from">The peer that has sent or forwarded it.</param>

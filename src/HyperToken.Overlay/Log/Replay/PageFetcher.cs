@@ -95,7 +95,7 @@ internal sealed class PageFetcher(LogContext context, LocalLog local, LogPartner
                 break;
             }
 
-            local.Add(entry, mayStore: true);
+            local.Add(entry);
             context.Counters.Replayed += (long)(entry.Last - entry.First + 1);
             isFilled |= entry.First <= hole.First && entry.Last >= hole.First;
         }

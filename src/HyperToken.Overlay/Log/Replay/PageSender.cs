@@ -4,7 +4,8 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Log;
 
 /// <summary>Answers the reads of other peers in turn, at a rate that leaves room for broadcasts. Each peer has one read open at a time.</summary>
-internal sealed class PageSender(LogContext context, StreamCatalog catalog, LocalLog local, LogPartners partners, LogRequests requests)
+internal sealed class PageSender(
+    LogContext context, StreamCatalog catalog, LocalLog local, LogPartners partners, LogRequests requests, Func<LogEntry, bool> mayPassOn)
 {
     /// <summary>The smallest size of a page. An empty answer costs a search, so it counts as much.</summary>
     public const int MinBytes = 4 << 10;
@@ -55,7 +56,7 @@ internal sealed class PageSender(LogContext context, StreamCatalog catalog, Loca
 
         var page = new Page { Expired = stream.Evicted.Number };
         var room = (int)Math.Clamp(read.MaxBytes, MinBytes, context.PageBytes);
-        foreach (var entry in Read(stream, read.First, room).TakeWhile(each => each.First <= read.Last))
+        foreach (var entry in Read(stream, read.First, room).TakeWhile(each => each.First <= read.Last && mayPassOn(each)))
         {
             if (page.Entries.Count > 0 && (read.Offset > 0 || entry.Bytes.Length > room))
                 break;

@@ -12,9 +12,7 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogFil
     public bool HasFile => file is not null;
 
     /// <summary>Adds an entry, and returns its stream.</summary>
-    /// <param name="entry">The entry.</param>
-    /// <param name="mayStore">False for one whose signature is wrong or unchecked.</param>
-    public LogStream Add(LogEntry entry, bool mayStore)
+    public LogStream Add(LogEntry entry)
     {
         var stream = entry.IsSigned && context.ChecksSignatures ? catalog.GetSigned(entry.Stream) : catalog.Get(entry.Stream);
         stream.IsSigned ??= entry.IsSigned;
@@ -27,9 +25,7 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogFil
         _memory.Enqueue((stream, entry, context.Now));
         _bytes += entry.Bytes.Length;
         catalog.Extend(stream, new DatedNumber(entry.Last, entry.At), entry.At + context.Settings.RememberFor);
-        if (mayStore)
-            file?.Append(stream, entry);
-
+        file?.Append(stream, entry);
         return stream;
     }
 

@@ -18,6 +18,9 @@ internal sealed record LogEntry(StreamId Stream, ulong First, ulong Last, Instan
     /// <summary>Whether it has a signature, which may be wrong.</summary>
     public bool IsSigned => EnvelopeCodec.TrySplit(IsChunked ? Envelopes().First().Bytes : Bytes, out _, out var proof) && proof is not null;
 
+    /// <summary>Whether it came over a trusted link, and its signature has yet to be found right.</summary>
+    public bool IsUnchecked { get; set; }
+
     public static LogEntry OfChunks(StreamId stream, ulong number, Instant at, IEnumerable<ReadOnlyMemory<byte>> envelopes) =>
         new(stream, number, number, at, new ChunkList { Envelopes = { envelopes.Select(UnsafeByteOperations.UnsafeWrap) } }.ToByteArray(), IsChunked: true);
 

@@ -79,7 +79,7 @@ public sealed class ReceivedPackTests : IDisposable
     public void Only_the_origins_own_trusted_link_should_save_the_check(bool isTrusted, bool isFromOrigin, SignaturePolicy policy, int checks)
     {
         using var receiver = new SignedPeer("receiver", new PeerSettings { Signatures = policy });
-        receiver.Peer.Peer.Receive((isFromOrigin ? _alice : _carol).Contact, _pack, isTrusted, Now, receiver.Host);
+        receiver.Peer.Peer.Receive((isFromOrigin ? _alice : _carol).Contact, _pack, isTrusted ? LinkTrust.Cluster : LinkTrust.None, Now, receiver.Host);
 
         Assert.Equal((Messages, checks), (receiver.Host.Delivered.Count, receiver.Counters.SignatureChecks));
     }
@@ -92,7 +92,7 @@ public sealed class ReceivedPackTests : IDisposable
     public void A_pack_from_a_trusted_link_should_be_checked_before_it_is_forwarded(BroadcastPlan plan, bool isForged)
     {
         var frame = (isForged ? Forged : _pack) with { Header = _pack.Header with { Plan = plan, Height = PeerId.Bits } };
-        _bob.Peer.Peer.Receive(_alice.Contact, frame, isLinkTrusted: true, Now, _bob.Host);
+        _bob.Peer.Peer.Receive(_alice.Contact, frame, LinkTrust.Cluster, Now, _bob.Host);
 
         AssertPassedOnUnless(isForged);
     }
@@ -102,10 +102,25 @@ public sealed class ReceivedPackTests : IDisposable
     [InlineData(true)]
     public void A_pack_from_a_trusted_link_should_be_checked_before_it_is_repaired(bool isForged)
     {
-        _bob.Peer.Peer.Receive(_alice.Contact, isForged ? Forged : _pack, isLinkTrusted: true, Now, _bob.Host);
+        _bob.Peer.Peer.Receive(_alice.Contact, isForged ? Forged : _pack, LinkTrust.Cluster, Now, _bob.Host);
         _bob.Peer.Receive(_carol.Contact, new FetchFrame([new StreamRanges(_pack.Envelope.Stream, 0, [new SequenceRange(4, 5)])]), Now);
 
         AssertPassedOnUnless(isForged);
+    }
+
+    [Fact]
+    public void A_stranger_over_TLS_should_plant_only_a_few_wrongly_signed_messages()
+    {
+        var verdicts = Enumerable.Range(1, 200).Select(number =>
+        {
+            EnvelopeBody[] messages = [new(_alice.Keys.Id, Incarnation: 2, (ulong)number, 0, "line", new byte[1])];
+            var envelope = Envelope.Seal([messages[0] with { Type = "other" }], new MessageSigner(_alice.Keys).Prove(messages));
+            return _bob.Peer.Peer.Receive(_alice.Contact, new BroadcastFrame(_pack.Header with { Id = envelope.Id }, envelope), LinkTrust.Key, Now, _bob.Host);
+        }).ToArray();
+
+        var planted = Array.IndexOf(verdicts, FrameVerdict.Malformed);
+        Assert.InRange(planted, 1, 50);
+        Assert.All(verdicts[planted..], verdict => Assert.Equal(FrameVerdict.Malformed, verdict));
     }
 
     [Theory]

@@ -1,4 +1,4 @@
-namespace HyperToken.Links.Sockets;
+namespace HyperToken.Links;
 
 /// <summary>
 /// The last challenges that a peer has sent. If it gets one of them back, it talks to itself; if its own id comes with another challenge, somebody

@@ -1,0 +1,206 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using Akka.Actor;
+using Akka.Event;
+using HyperToken.Links;
+using HyperToken.Links.Sockets;
+using HyperToken.Links.Tls;
+using HyperToken.Overlay.Identity;
+
+namespace HyperToken.Clustering.Links;
+
+/// <summary>
+/// Moves the links between members from Akka.Remote to TLS connections of their own (<c>hypertoken.link.cluster-port</c>). Each link begins over
+/// Akka.Remote, where both sides prove their keys. Then the side that was dialled admits that key at its port, and the other one connects there.
+/// Any thread may call it.
+/// </summary>
+internal sealed class DirectLinks(ActorSystem system)
+{
+    /// <summary>Nodes that have linked but never became members are forgotten beyond this.</summary>
+    private const int MaxNodes = 4096;
+
+    /// <summary>The first attempts may fail only because the other node has yet to hear that this one is a member.</summary>
+    private const int SilentAttempts = 4;
+
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(1);
+
+    private readonly ILoggingAdapter _log = Logging.GetLogger(system, typeof(DirectLinks));
+    private readonly Lock _lock = new();
+    private readonly Dictionary<Address, Node> _nodes = [];
+    private HyperTokenPeer _peer = null!;
+
+    /// <summary>The port at which this node listens, or null if it could not be opened.</summary>
+    public int? Port { get; private set; }
+
+    /// <summary>Opens the port until the peer stops. A node that cannot open it still moves the links that it dials.</summary>
+    public async Task StartAsync(HyperTokenPeer peer, int port)
+    {
+        _peer = peer;
+        try
+        {
+            var listener = await DirectListener.OpenAsync(system, port, _log).ConfigureAwait(false);
+            Port = listener.Endpoint.Port;
+            peer.Stopped.Register(listener.Dispose);
+            _ = listener.RunAsync(GreetAsync);
+            _log.Info("Members link directly at {Endpoint}", listener.Endpoint);
+        }
+        catch (SocketException unusable)
+        {
+            _log.Warning("hypertoken.link.cluster-port {Port} cannot be used, so Akka.Remote carries the links that others dial: {Cause}", port, unusable.Message);
+        }
+    }
+
+    /// <summary>Admits the key that a node has proven on a link which it has dialled, and names the port.</summary>
+    public async Task InviteAsync(RemoteChannel remote, PeerId key)
+    {
+        // The direct link has to come second here too, or the first would replace it.
+        await remote.Greeted.WaitAsync(remote.Ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (remote.Ended.IsCancellationRequested)
+            return;
+
+        lock (_lock)
+            NodeAt(remote.Node).Invited = (key, remote);
+
+        remote.AnnounceDirectPort(Port!.Value);
+    }
+
+    /// <summary>Moves a link that this node has dialled. It tries again for as long as the link is open.</summary>
+    public async Task MoveAsync(RemoteChannel remote, PeerId key)
+    {
+        try
+        {
+            await remote.Greeted.WaitAsync(remote.Ended).ConfigureAwait(false);
+            if (await remote.DirectPort.WaitAsync(remote.Ended).ConfigureAwait(false) is not { } port)
+            {
+                ReportWithoutPort(remote.Node);
+                return;
+            }
+
+            for (var (attempts, pause) = (1, FirstPause); await DialAsync(remote, port, key).ConfigureAwait(false) is { } failure; attempts++)
+            {
+                if (attempts > SilentAttempts)
+                    Report(remote.Node, LogLevel.WarningLevel, $"its port {port} cannot be used: {failure}");
+
+                await Task.Delay(pause, remote.Ended).ConfigureAwait(false);
+                pause = 2 * pause < MaxPause ? 2 * pause : MaxPause;
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            // The link has closed. The next one begins over Akka.Remote again.
+        }
+    }
+
+    public void ReportWithoutPort(Address address) => Report(address, LogLevel.InfoLevel, "it has no hypertoken.link.cluster-port open.");
+
+    /// <summary>Closes the direct links of a node that is no member any more, and forgets its key.</summary>
+    public void OnRemoved(Address address)
+    {
+        lock (_lock)
+        {
+            if (!_nodes.Remove(address, out var node))
+                return;
+
+            // The node's next life may have linked already. Its link has to begin again, so that its key is admitted again.
+            node.Invited?.Link.Cut();
+            node.Channels.ForEach(channel => channel.Cut());
+        }
+    }
+
+    /// <summary>Returns why the attempt has failed, or null if the link moves.</summary>
+    private async Task<string?> DialAsync(RemoteChannel remote, int port, PeerId key)
+    {
+        var timeout = _peer.Settings.Link.HandshakeTimeout;
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(remote.Ended);
+        try
+        {
+            var connection = await new TcpDialler(timeout).OpenAsync(new DnsEndPoint(remote.Node.Host!.Trim('[', ']'), port), limit).ConfigureAwait(false);
+            var channel = await _peer.Authentication.Tls.OpenAsync(connection, remote.RemoteName, isDialler: true, limit.Token).ConfigureAwait(false);
+            await _peer.Authentication.RunAsync(channel, isDialler: true, key, limit.Token).ConfigureAwait(false);
+            if (!TryAdd(channel, remote.Node))
+                return "it is no member any more.";
+
+            _peer.MoveLink(channel, key);
+            return null;
+        }
+        catch (OperationCanceledException) when (!remote.Ended.IsCancellationRequested)
+        {
+            return $"it did not answer within {timeout.TotalSeconds:0.#} s.";
+        }
+        catch (Exception failure) when (failure is DialException or AuthenticationException or SocketException or IOException or HttpRequestException or TimeoutException)
+        {
+            return failure.GetBaseException().Message;
+        }
+    }
+
+    private async Task GreetAsync(Stream connection, string remoteName)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(_peer.Stopped);
+        limit.CancelAfter(_peer.Settings.Link.HandshakeTimeout);
+        if (await _peer.AcceptTlsAsync(connection, remoteName, limit.Token).ConfigureAwait(false) is not { } channel)
+            return;
+
+        if (TryAdd(channel, address: null))
+            await _peer.AcceptAsync(channel, limit.Token).ConfigureAwait(false);
+        else
+            _log.Debug("{Remote} is refused at the port for direct links: no member has announced its key {Peer}", remoteName, channel.Remote.ShortId);
+    }
+
+    /// <summary>Notes a channel as that of a member, or closes it.</summary>
+    /// <param name="channel">The channel.</param>
+    /// <param name="address">The node that was dialled, or null for the one that has announced the channel's key.</param>
+    private bool TryAdd(TlsChannel channel, Address? address)
+    {
+        lock (_lock)
+        {
+            var candidates = address is null ? _nodes.Where(node => node.Value.Invited?.Key == channel.Remote).Select(node => node.Key) : [address];
+            if (candidates.FirstOrDefault(each => MemberAddress.IsMember(system, each)) is { } member)
+            {
+                var node = NodeAt(member);
+                node.Channels.RemoveAll(each => each.Ended.IsCompleted);
+                node.Channels.Add(channel);
+                (channel.IsOfMember, node.IsReported) = (true, false);
+                return true;
+            }
+        }
+
+        channel.Close(LinkCloseReason.Gone);
+        return false;
+    }
+
+    private void Report(Address address, LogLevel level, string reason)
+    {
+        lock (_lock)
+        {
+            var node = NodeAt(address);
+            if (!node.IsReported)
+                _log.Log(level, cause: null, $"Akka.Remote carries the link to {address}: {reason}");
+
+            node.IsReported = true;
+        }
+    }
+
+    private Node NodeAt(Address address)
+    {
+        if (_nodes.Count >= MaxNodes)
+        {
+            foreach (var stranger in _nodes.Keys.Where(each => !MemberAddress.IsMember(system, each)))
+                _nodes.Remove(stranger);
+        }
+
+        return _nodes.GetValueOrDefault(address) ?? (_nodes[address] = new Node());
+    }
+
+    private sealed class Node
+    {
+        /// <summary>The key that it has last proven over Akka.Remote, and on which link.</summary>
+        public (PeerId Key, RemoteChannel Link)? Invited { get; set; }
+
+        public List<TlsChannel> Channels { get; } = [];
+
+        /// <summary>Whether the log says that its link stays on Akka.Remote.</summary>
+        public bool IsReported { get; set; }
+    }
+}

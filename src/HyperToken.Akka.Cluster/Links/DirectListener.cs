@@ -1,0 +1,94 @@
+using System.Net;
+using System.Net.Sockets;
+using Akka.Actor;
+using Akka.Event;
+
+namespace HyperToken.Clustering.Links;
+
+/// <summary>The port for direct links. It is open on Akka.Remote's interface only, because that is where members reach this node.</summary>
+internal sealed class DirectListener(Socket socket, ILoggingAdapter log) : IDisposable
+{
+    private const int MaxHandshakes = 64;
+    private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(1);
+
+    public IPEndPoint Endpoint { get; } = (IPEndPoint)socket.LocalEndPoint!;
+
+    /// <exception cref="SocketException">The port is in use, or the interface cannot be found.</exception>
+    public static async Task<DirectListener> OpenAsync(ActorSystem system, int port, ILoggingAdapter log)
+    {
+        var address = await InterfaceOfAsync(system).ConfigureAwait(false);
+        var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            if (address.Equals(IPAddress.IPv6Any))
+                socket.DualMode = true;
+
+            socket.Bind(new IPEndPoint(address, port));
+            socket.Listen();
+            return new DirectListener(socket, log);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Accepts connections until it is disposed. While too many are being greeted, further ones wait in the system's queue.</summary>
+    public async Task RunAsync(Func<Stream, string, Task> greet)
+    {
+        var room = new SemaphoreSlim(MaxHandshakes);
+        while (true)
+        {
+            await room.WaitAsync().ConfigureAwait(false);
+            try
+            {
+                _ = GreetAsync(await socket.AcceptAsync().ConfigureAwait(false));
+            }
+            catch (Exception closed) when (closed is ObjectDisposedException or SocketException { SocketErrorCode: SocketError.OperationAborted })
+            {
+                return;
+            }
+            catch (SocketException failure)
+            {
+                log.Debug("The port for direct links cannot accept a connection: {Cause}", failure.Message);
+                room.Release();
+                await Task.Delay(PauseAfterFailure).ConfigureAwait(false);
+            }
+        }
+
+        async Task GreetAsync(Socket connection)
+        {
+            try
+            {
+                connection.NoDelay = true;
+                await greet(new NetworkStream(connection, ownsSocket: true), $"{connection.RemoteEndPoint}").ConfigureAwait(false);
+            }
+            catch (Exception lost) when (lost is SocketException or IOException)
+            {
+                connection.Dispose();
+            }
+            finally
+            {
+                room.Release();
+            }
+        }
+    }
+
+    public void Dispose() => socket.Dispose();
+
+    /// <summary>Akka.Remote listens at its hostname, which is every interface if it is empty. Of a name's addresses it takes the first that is not link-local.</summary>
+    private static async Task<IPAddress> InterfaceOfAsync(ActorSystem system)
+    {
+        var remote = system.Settings.Config.GetConfig("akka.remote.dot-netty.tcp");
+        if (remote.GetString("hostname") is not { Length: > 0 } host)
+            return IPAddress.Any;
+        if (IPAddress.TryParse(host, out var address))
+            return address;
+
+        var family = remote.GetBoolean("dns-use-ipv6") ? AddressFamily.InterNetworkV6 : AddressFamily.InterNetwork;
+        var addresses = await Dns.GetHostAddressesAsync(host, family).ConfigureAwait(false);
+        return addresses.OrderBy(each => each.IsIPv6LinkLocal || each.GetAddressBytes() is [169, 254, _, _]).FirstOrDefault()
+            ?? throw new SocketException((int)SocketError.HostNotFound);
+    }
+}

@@ -1,0 +1,17 @@
+namespace HyperToken.Links.Channels;
+
+/// <summary>The kind of a connection over a network, in the words that operators see.</summary>
+/// <param name="Transport"><c>tcp</c>, <c>webSocket</c> or <c>akkaRemote</c>.</param>
+/// <param name="Encryption"><c>tls1.3</c> or <c>tls1.2</c> with the peers' keys; <c>wss</c> or <c>akkaRemote</c> with other certificates; or <c>none</c>.</param>
+internal sealed record Carrier(string Transport, string Encryption)
+{
+    public const string NoEncryption = "none";
+
+    public static readonly Carrier Tcp = new("tcp", NoEncryption);
+
+    public static Carrier WebSocket(bool isSecure) => new("webSocket", isSecure ? "wss" : NoEncryption);
+
+    public static Carrier AkkaRemote(bool isSecure) => new("akkaRemote", isSecure ? "akkaRemote" : NoEncryption);
+
+    public override string ToString() => $"{Transport}, encryption {Encryption}";
+}

@@ -1,0 +1,173 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.IO.Pipelines;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using HyperToken.Configuration;
+using HyperToken.Links.Channels;
+using HyperToken.Links.Tls;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Handshake;
+using HyperToken.Overlay.Identity;
+
+namespace HyperToken.Links;
+
+/// <summary>
+/// Runs a <see cref="LinkHandshake"/> over a byte stream before a link uses it, and lets in only those who may join. If both sides agree on TLS, it
+/// opens that inside the stream and begins again. As on a link, every frame follows its length.
+/// </summary>
+/// <param name="keys">This peer's key.</param>
+/// <param name="settings">Say who may join, and whether to encrypt.</param>
+internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settings)
+{
+    private const string NoProtocol = "it does not speak the overlay's protocol.";
+    private const string NoKey = "it does not hold the key that it shows.";
+
+    private readonly RecentChallenges _sent = new();
+
+    public TlsHandshake Tls { get; } = new(keys, settings.Link);
+
+    /// <summary>Proves this peer's id to the other side, and checks the other side's proof. If that fails, it closes the stream.</summary>
+    /// <param name="channel">The stream.</param>
+    /// <param name="isDialler">Whether this side has dialled.</param>
+    /// <param name="expected">The id of the peer that was dialled; null if any peer will do.</param>
+    /// <param name="limit">Cancelled when the other side has taken too long.</param>
+    /// <returns>The stream for the link, which may be TLS inside the given one, and the id of the other side.</returns>
+    /// <exception cref="DialException">The other side has closed the stream, its proof is wrong, or it may not join.</exception>
+    /// <exception cref="OperationCanceledException">The other side took too long.</exception>
+    public async Task<(IByteChannel Channel, PeerId Remote)> RunAsync(IByteChannel channel, bool isDialler, PeerId? expected, CancellationToken limit)
+    {
+        var nonce = RandomNumberGenerator.GetBytes(LinkHandshake.NonceBytes);
+        TlsOffer.Write(nonce, WishFor(channel));
+        var handshake = new LinkHandshake(keys, isDialler, nonce, expected) { Secret = settings.NetworkSecret };
+        try
+        {
+            await ExchangeAsync(handshake, channel, limit).ConfigureAwait(false);
+        }
+        catch
+        {
+            channel.Close(LinkCloseReason.Gone);
+            throw;
+        }
+
+        if (handshake.IsProven)
+            return (channel, handshake.Remote);
+
+        try
+        {
+            return await RunAsync(await Tls.OpenAsync(channel, isDialler, limit).ConfigureAwait(false), isDialler, handshake.Remote, limit).ConfigureAwait(false);
+        }
+        catch (AuthenticationException failure)
+        {
+            throw failure.InnerException is IOException
+                ? Closed(channel)
+                : new DialException($"{channel.RemoteName} has agreed on TLS, which has failed: {failure.GetBaseException().Message}", failure);
+        }
+    }
+
+    /// <summary>Akka.Remote is the cluster's own affair: links over it get TLS only if that is required and it has none.</summary>
+    private TlsWish WishFor(IByteChannel channel) => settings.Link.Encryption switch
+    {
+        _ when channel is TlsChannel => TlsWish.Cannot,
+        EncryptionPolicy.Off => TlsWish.Cannot,
+        _ when channel.Trust != LinkTrust.Cluster => TlsWish.Wants,
+        EncryptionPolicy.Required when channel.Carrier?.Encryption == Carrier.NoEncryption => TlsWish.Wants,
+        _ => TlsWish.Can,
+    };
+
+    /// <summary>Ends when the other side is proven, or when both have agreed on TLS.</summary>
+    private async Task ExchangeAsync(LinkHandshake handshake, IByteChannel channel, CancellationToken limit)
+    {
+        _sent.Add(handshake.Challenge);
+        await WriteAsync(channel.Output, handshake.Challenge, limit).ConfigureAwait(false);
+        var proof = await ReceiveAsync(handshake, channel, limit).ConfigureAwait(false);
+        if (settings.AllowedPeers.Count > 0 && !settings.AllowedPeers.Contains(handshake.Remote))
+            throw new DialException($"{channel.RemoteName} is peer {handshake.Remote}, which hypertoken.allowed-peers does not name.");
+
+        // This binds the proofs to the connection. Otherwise somebody between two peers could pass them on from one connection to the other.
+        if (channel is TlsChannel tls && tls.Remote != handshake.Remote)
+            throw new DialException($"{channel.RemoteName}: {NoKey}");
+        if (handshake.AgreesOnTls)
+            return;
+        if (settings.Link.Encryption == EncryptionPolicy.Required && WishFor(channel) == TlsWish.Wants)
+        {
+            throw new DialException($"{channel.RemoteName} does not encrypt links: it is older, or has turned that off. This peer has hypertoken.link.encryption = required.")
+            {
+                NeedsOperator = true,
+            };
+        }
+
+        await WriteAsync(channel.Output, proof, limit).ConfigureAwait(false);
+        await ReceiveAsync(handshake, channel, limit).ConfigureAwait(false);
+    }
+
+    /// <summary>Reads and checks the other side's next frame, and returns the reply.</summary>
+    private async Task<ReadOnlyMemory<byte>> ReceiveAsync(LinkHandshake handshake, IByteChannel channel, CancellationToken limit)
+    {
+        var frame = await ReadAsync(channel, limit).ConfigureAwait(false);
+        return handshake.Receive(frame, out var reply) is var error and not HandshakeError.None
+            ? throw Failure(channel, error, isTwin: error == HandshakeError.Self && !_sent.Contains(frame))
+            : reply;
+    }
+
+    private static async Task WriteAsync(PipeWriter output, ReadOnlyMemory<byte> frame, CancellationToken limit)
+    {
+        BinaryPrimitives.WriteInt32BigEndian(output.GetSpan(FrameWriter.LengthBytes), frame.Length);
+        output.Advance(FrameWriter.LengthBytes);
+        await output.WriteAsync(frame, limit).ConfigureAwait(false);
+    }
+
+    private static async Task<byte[]> ReadAsync(IByteChannel channel, CancellationToken limit)
+    {
+        while (true)
+        {
+            var read = await channel.Input.ReadAsync(limit).ConfigureAwait(false);
+            if (TryTake(read.Buffer, out var frame, out var consumed, channel))
+            {
+                channel.Input.AdvanceTo(consumed);
+                return frame;
+            }
+
+            channel.Input.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+            if (read.IsCompleted || read.IsCanceled)
+                throw Closed(channel);
+        }
+    }
+
+    private static bool TryTake(in ReadOnlySequence<byte> buffer, out byte[] frame, out SequencePosition consumed, IByteChannel channel)
+    {
+        (frame, consumed) = ([], buffer.Start);
+        if (buffer.Length < FrameWriter.LengthBytes)
+            return false;
+
+        Span<byte> start = stackalloc byte[FrameWriter.LengthBytes];
+        buffer.Slice(0, FrameWriter.LengthBytes).CopyTo(start);
+        var length = BinaryPrimitives.ReadInt32BigEndian(start);
+        if (length is <= 0 or > LinkHandshake.MaxFrameBytes)
+            throw new DialException($"{channel.RemoteName}: {NoProtocol}");
+        if (buffer.Length < FrameWriter.LengthBytes + length)
+            return false;
+
+        frame = buffer.Slice(FrameWriter.LengthBytes, length).ToArray();
+        consumed = buffer.GetPosition(FrameWriter.LengthBytes + length);
+        return true;
+    }
+
+    private static DialException Closed(IByteChannel channel) =>
+        new($"{channel.RemoteName} has closed the connection during the handshake: it may have refused this peer, require encryption, or speak another protocol.");
+
+    private DialException Failure(IByteChannel channel, HandshakeError error, bool isTwin) => isTwin
+        ? new DialException($"{channel.RemoteName} runs with the same key as this peer, so others take the two for one. Give each peer a key file of its own.") { IsTwin = true }
+        : new DialException($"{channel.RemoteName}: {Describe(error)}") { IsSelf = error == HandshakeError.Self };
+
+    private string Describe(HandshakeError error) => error switch
+    {
+        HandshakeError.OtherNetwork when settings.NetworkSecret is null => "it belongs to a network with a secret, and this peer has none (hypertoken.network-secret).",
+        HandshakeError.OtherNetwork => "it and this peer do not have the same secret. Compare hypertoken.network-secret (--secret-file) of both.",
+        HandshakeError.Version => "it speaks no version of the protocol that this peer speaks.",
+        HandshakeError.Self => "it is this peer itself.",
+        HandshakeError.WrongPeer => "it is another peer than the one that was dialled.",
+        HandshakeError.BadProof => NoKey,
+        _ => NoProtocol,
+    };
+}

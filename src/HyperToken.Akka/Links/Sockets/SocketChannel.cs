@@ -1,0 +1,150 @@
+using System.IO.Pipelines;
+using HyperToken.Links.Channels;
+
+namespace HyperToken.Links.Sockets;
+
+/// <summary>
+/// Moves bytes between a connection and a link. A bounded pipe for each direction makes a fast writer wait for a slow reader. The channel ends when
+/// both directions have ended. After <see cref="Finish"/> it sends what was written, for a few seconds at most, and then ends.
+/// </summary>
+internal abstract class SocketChannel : IByteChannel
+{
+    private static readonly TimeSpan LastSends = TimeSpan.FromSeconds(2);
+
+    private readonly Pipe _in;
+    private readonly Pipe _out;
+    private readonly int _pieceBytes;
+    private readonly CancellationTokenSource _stop = new();
+    private long _received;
+    private volatile bool _isFinished;
+    private volatile bool _isSent;
+
+    /// <param name="remoteName">A name for the other side, for actors and logs.</param>
+    /// <param name="bytes">About how many bytes may wait in either direction.</param>
+    /// <param name="pieceBytes">About how many bytes to send or receive at once.</param>
+    protected SocketChannel(string remoteName, int bytes, int pieceBytes)
+    {
+        (RemoteName, _pieceBytes) = (remoteName, pieceBytes);
+
+        // Either reader only hands bytes on, which takes less time than waking another thread.
+        var options = new PipeOptions(
+            readerScheduler: PipeScheduler.Inline, pauseWriterThreshold: bytes, resumeWriterThreshold: bytes / 2, minimumSegmentSize: pieceBytes,
+            useSynchronizationContext: false);
+        (_in, _out) = (new Pipe(options), new Pipe(options));
+    }
+
+    public string RemoteName { get; }
+
+    public PipeReader Input => _in.Reader;
+
+    public PipeWriter Output => _out.Writer;
+
+    /// <summary>Ends when the channel has closed its connection.</summary>
+    public Task Ended { get; private set; } = Task.CompletedTask;
+
+    protected long Received => Volatile.Read(ref _received);
+
+    public void Finish()
+    {
+        _isFinished = true;
+        _stop.CancelAfter(_isSent ? TimeSpan.Zero : LastSends);
+    }
+
+    /// <summary>Closes a channel that no link uses yet.</summary>
+    public void Close(LinkCloseReason reason)
+    {
+        Input.Complete();
+        Output.Complete();
+        Finish();
+    }
+
+    /// <summary>Ends both directions at once. The reader finds a stream without its last word.</summary>
+    public void Cut() => _stop.CancelAfter(TimeSpan.Zero);
+
+    /// <summary>Begins to move bytes. The constructor of each kind calls it last.</summary>
+    protected void Start() => Ended = RunAsync();
+
+    /// <summary>Returns the number of bytes received, or null at the end of the stream.</summary>
+    protected abstract ValueTask<int?> ReceiveAsync(Memory<byte> buffer, CancellationToken stop);
+
+    protected abstract ValueTask SendAsync(ReadOnlyMemory<byte> bytes, CancellationToken stop);
+
+    /// <summary>Says that nothing more will be sent.</summary>
+    protected virtual Task EndSendingAsync(CancellationToken stop) => Task.CompletedTask;
+
+    /// <summary>Closes the connection, after both directions have ended.</summary>
+    protected abstract void Release();
+
+    /// <summary>Whether an exception only means that the connection has ended.</summary>
+    protected virtual bool IsLoss(Exception failure) => failure is OperationCanceledException or IOException or InvalidOperationException;
+
+    private async Task RunAsync()
+    {
+        // The constructor must return before the connection is used.
+        await Task.Yield();
+        var receiving = ReceiveAllAsync();
+        try
+        {
+            await SendAllAsync().ConfigureAwait(false);
+            _isSent = true;
+            if (_isFinished)
+                await _stop.CancelAsync().ConfigureAwait(false);
+        }
+        finally
+        {
+            await receiving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Release();
+        }
+    }
+
+    private async Task ReceiveAllAsync()
+    {
+        try
+        {
+            // A piece that is mostly filled is not worth another read.
+            while (await ReceiveAsync(_in.Writer.GetMemory(_pieceBytes / 2), _stop.Token).ConfigureAwait(false) is { } count)
+            {
+                Volatile.Write(ref _received, _received + count);
+                _in.Writer.Advance(count);
+                var flushed = await _in.Writer.FlushAsync(_stop.Token).ConfigureAwait(false);
+                if (flushed.IsCompleted)
+                    break;
+            }
+        }
+        catch (Exception lost) when (IsLoss(lost))
+        {
+            // The reader notices: its stream ends without a last word.
+        }
+        finally
+        {
+            await _in.Writer.CompleteAsync().ConfigureAwait(false);
+        }
+    }
+
+    private async Task SendAllAsync()
+    {
+        try
+        {
+            var isLast = false;
+            while (!isLast)
+            {
+                var read = await _out.Reader.ReadAsync(_stop.Token).ConfigureAwait(false);
+                isLast = read.IsCompleted;
+                foreach (var piece in read.Buffer)
+                    await SendAsync(piece, _stop.Token).ConfigureAwait(false);
+
+                _out.Reader.AdvanceTo(read.Buffer.End);
+            }
+
+            await EndSendingAsync(_stop.Token).ConfigureAwait(false);
+        }
+        catch (Exception lost) when (IsLoss(lost))
+        {
+            // The writer notices at its next flush.
+        }
+        finally
+        {
+            await _out.Reader.CompleteAsync().ConfigureAwait(false);
+        }
+    }
+}

@@ -1,0 +1,41 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace HyperToken.Links.Sockets;
+
+/// <summary>Opens TCP connections to names and addresses.</summary>
+/// <param name="timeout">The time that the other side has, from the moment its name is resolved: a slow name server is not its fault.</param>
+internal sealed class TcpDialler(TimeSpan timeout)
+{
+    /// <summary>Finds the addresses of a name.</summary>
+    public Func<string, CancellationToken, Task<IPAddress[]>> Resolve { get; init; } = Dns.GetHostAddressesAsync;
+
+    /// <summary>How long that may take. A resolver waits 5 s for each dead name server before it asks the next.</summary>
+    public TimeSpan ResolveLimit { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <param name="host">The other side.</param>
+    /// <param name="limit">Ends the attempt. Its time begins anew when the name is resolved.</param>
+    public async ValueTask<Stream> OpenAsync(DnsEndPoint host, CancellationTokenSource limit)
+    {
+        IPAddress[] addresses;
+        limit.CancelAfter(Timeout.InfiniteTimeSpan);
+        try
+        {
+            addresses = await Resolve(host.Host, limit.Token).WaitAsync(ResolveLimit, limit.Token).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            throw new TimeoutException($"no name server has answered for {host.Host} within {ResolveLimit.TotalSeconds:0.#} s.");
+        }
+        catch (SocketException unknown)
+        {
+            throw new HttpRequestException(HttpRequestError.NameResolutionError, $"the name {host.Host} cannot be resolved: {unknown.Message}");
+        }
+        finally
+        {
+            limit.CancelAfter(timeout);
+        }
+
+        return await HappyEyeballs.ConnectAsync(addresses, host.Port, limit.Token).ConfigureAwait(false);
+    }
+}

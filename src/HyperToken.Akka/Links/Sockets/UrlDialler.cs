@@ -1,0 +1,82 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Security.Authentication;
+using HyperToken.Configuration;
+using HyperToken.Links.Channels;
+using HyperToken.Overlay.Identity;
+
+namespace HyperToken.Links.Sockets;
+
+/// <summary>
+/// Connects to peers at addresses that begin with <c>ws://</c> or <c>wss://</c>. At <c>ws://</c> it tries TLS on TCP first. Proxies, the servers of
+/// applications and older peers refuse that, and get a WebSocket, inside which the handshake agrees on TLS if it can.
+/// </summary>
+internal sealed class UrlDialler(PeerAuthentication authentication, LinkSettings settings) : IDialler
+{
+    private const int MaxWebSocketHosts = 1024;
+    private static readonly TimeSpan TryTcpAgainAfter = TimeSpan.FromMinutes(10);
+
+    /// <summary>The hosts that have accepted only a WebSocket, and when. Their logs are spared further attempts.</summary>
+    private readonly ConcurrentDictionary<string, long> _webSocketHosts = new();
+
+    public TcpDialler Tcp { get; init; } = new(settings.HandshakeTimeout);
+
+    /// <summary>Whether an address is such a URL.</summary>
+    public static bool Reaches(string address) =>
+        address.StartsWith("ws://", StringComparison.Ordinal) || address.StartsWith("wss://", StringComparison.Ordinal);
+
+    bool IDialler.Reaches(string address) => Reaches(address);
+
+    public async Task<(IByteChannel Channel, PeerId Remote)> DialAsync(string address, PeerId? expected, CancellationToken stop)
+    {
+        // The part after a # is for members of the same Akka cluster.
+        if (!Uri.TryCreate(address.Split('#')[0], UriKind.Absolute, out var uri) || !Reaches(address))
+            throw new DialException($"{address} is no address of a peer; those look like ws://host:port/overlay.");
+
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        limit.CancelAfter(settings.HandshakeTimeout);
+        try
+        {
+            return await authentication.RunAsync(await OpenAsync(uri, limit).ConfigureAwait(false), isDialler: true, expected, limit.Token).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is not DialException)
+        {
+            var cause = limit.IsCancellationRequested ? $"it did not answer within {settings.HandshakeTimeout.TotalSeconds:0.#} s" : failure.GetBaseException().Message.TrimEnd('.');
+            throw new DialException($"{address} cannot be reached: {cause}.", failure);
+        }
+    }
+
+    private async Task<IByteChannel> OpenAsync(Uri uri, CancellationTokenSource limit)
+    {
+        var triesTcp = uri.Scheme == Uri.UriSchemeWs && settings.Encryption != EncryptionPolicy.Off
+            && !(_webSocketHosts.TryGetValue(uri.Authority, out var since) && TimeProvider.System.GetElapsedTime(since) < TryTcpAgainAfter);
+        if (triesTcp && await TryTcpAsync(uri, limit).ConfigureAwait(false) is { } encrypted)
+            return encrypted;
+
+        var socket = await new WebSocketDialler(Tcp, settings).OpenAsync(uri, limit).ConfigureAwait(false);
+        if (_webSocketHosts.Count >= MaxWebSocketHosts)
+            _webSocketHosts.Clear();
+        if (triesTcp)
+            _webSocketHosts[uri.Authority] = TimeProvider.System.GetTimestamp();
+
+        return socket;
+    }
+
+    /// <summary>Returns null if somebody is there who does not answer with a peer's TLS.</summary>
+    private async Task<IByteChannel?> TryTcpAsync(Uri uri, CancellationTokenSource limit)
+    {
+        var connection = await Tcp.OpenAsync(new DnsEndPoint(uri.IdnHost, uri.Port), limit).ConfigureAwait(false);
+
+        // Most web servers refuse TLS at once, but one may wait for the rest of a request.
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(limit.Token);
+        patience.CancelAfter(settings.HandshakeTimeout / 2);
+        try
+        {
+            return await authentication.Tls.OpenAsync(connection, uri.Authority, isDialler: true, patience.Token).ConfigureAwait(false);
+        }
+        catch (Exception refused) when (refused is AuthenticationException or OperationCanceledException && !limit.IsCancellationRequested)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,39 @@
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using HyperToken.Overlay.Identity;
+
+namespace HyperToken.Links.Tls;
+
+/// <summary>A certificate that a peer makes for its own key. Only the key counts, because the peer's id is its hash: names and dates mean nothing.</summary>
+internal static class PeerCertificate
+{
+    /// <summary>RFC 5280, 4.1.2.5 names this date for certificates that do not expire.</summary>
+    private static readonly DateTimeOffset Never = new(9999, 12, 31, 23, 59, 59, TimeSpan.Zero);
+
+    public static SslStreamCertificateContext Create(KeyPair keys)
+    {
+        using var key = ECDsa.Create();
+        var secret = keys.ExportPrivateKey();
+        key.ImportPkcs8PrivateKey(secret, out _);
+        CryptographicOperations.ZeroMemory(secret);
+        var certificate = Loadable(new CertificateRequest("CN=HyperToken peer", key, HashAlgorithmName.SHA256).CreateSelfSigned(DateTimeOffset.UnixEpoch, Never));
+
+        // With a list of trusted certificates of its own, .NET does not read those of the system.
+        return SslStreamCertificateContext.Create(certificate, additionalCertificates: null, offline: true, SslCertificateTrust.CreateForX509Collection([certificate]));
+    }
+
+    /// <summary>Returns the id of a certificate's key.</summary>
+    public static PeerId IdOf(X509Certificate2 certificate) => PeerId.FromPublicKey(certificate.PublicKey.ExportSubjectPublicKeyInfo());
+
+    /// <summary>Returns a certificate with which TLS can encrypt. Windows refuses keys that come neither from its own store nor from a PFX.</summary>
+    /// <param name="certificate">A certificate with its private key, which this call may dispose.</param>
+    public static X509Certificate2 Loadable(X509Certificate2 certificate)
+    {
+        if (!OperatingSystem.IsWindows())
+            return certificate;
+
+        using (certificate)
+            return X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pfx), password: null);
+    }
+}

@@ -1,0 +1,49 @@
+using System.IO.Pipelines;
+
+namespace HyperToken.Links.Tls;
+
+/// <summary>Makes one stream of two pipes, because <see cref="System.Net.Security.SslStream"/> needs one.</summary>
+/// <param name="input">Brings the other side's bytes.</param>
+/// <param name="output">Accepts this side's.</param>
+/// <param name="close">Is called once, when the stream is disposed; null if the owner of the pipes closes them.</param>
+internal sealed class PipeStream(PipeReader input, PipeWriter output, Action? close) : Stream
+{
+    private readonly Stream _input = input.AsStream(leaveOpen: true);
+    private readonly Stream _output = output.AsStream(leaveOpen: true);
+    private Action? _close = close;
+
+    public override bool CanRead => true;
+
+    public override bool CanWrite => true;
+
+    public override bool CanSeek => false;
+
+    public override long Length => throw new NotSupportedException();
+
+    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
+
+    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) => _input.ReadAsync(buffer, cancellationToken);
+
+    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) => _output.WriteAsync(buffer, cancellationToken);
+
+    /// <summary>Each write has flushed already.</summary>
+    public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public override void Flush()
+    {
+    }
+
+    public override int Read(byte[] buffer, int offset, int count) => _input.Read(buffer, offset, count);
+
+    public override void Write(byte[] buffer, int offset, int count) => _output.Write(buffer, offset, count);
+
+    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
+
+    public override void SetLength(long value) => throw new NotSupportedException();
+
+    protected override void Dispose(bool disposing)
+    {
+        Interlocked.Exchange(ref _close, null)?.Invoke();
+        base.Dispose(disposing);
+    }
+}

@@ -1,0 +1,56 @@
+using System.Net.Security;
+using System.Runtime.CompilerServices;
+using System.Security.Authentication;
+using HyperToken.Links.Channels;
+using HyperToken.Links.Sockets;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Identity;
+
+namespace HyperToken.Links.Tls;
+
+/// <summary>A byte stream in TLS that both sides have opened with their own keys, on a TCP connection or inside another channel.</summary>
+internal sealed class TlsChannel : SocketChannel, IByteChannel
+{
+    /// <summary>Room for a whole pack, which then leaves in one write.</summary>
+    private const int PieceBytes = 32 << 10;
+
+    private readonly SslStream _stream;
+    private readonly IByteChannel? _below;
+
+    /// <param name="stream">An authenticated stream. The channel owns it from now on.</param>
+    /// <param name="remote">The id of the key in the other side's certificate.</param>
+    /// <param name="below">The channel that carries it, which the stream closes; null on TCP.</param>
+    /// <param name="remoteName">A name for the other side, for actors and logs.</param>
+    /// <param name="bytes">About how many bytes may wait in either direction.</param>
+    public TlsChannel(SslStream stream, PeerId remote, IByteChannel? below, string remoteName, int bytes)
+        : base(remoteName, bytes, PieceBytes)
+    {
+        (_stream, Remote, _below) = (stream, remote, below);
+        Carrier = (below?.Carrier ?? Carrier.Tcp) with { Encryption = stream.SslProtocol >= SslProtocols.Tls13 ? "tls1.3" : "tls1.2" };
+        Start();
+    }
+
+    public PeerId Remote { get; }
+
+    public Carrier Carrier { get; }
+
+    /// <summary>Whether a member of this node's cluster has announced the other side's key.</summary>
+    public bool IsOfMember { get; set; }
+
+    public LinkTrust Trust => IsOfMember || _below?.Trust == LinkTrust.Cluster ? LinkTrust.Cluster : LinkTrust.Key;
+
+    /// <summary>WebSockets and Akka.Remote notice a silent other side by themselves.</summary>
+    public long? SignsOfLife => _below is null ? Received : null;
+
+    public void OnGreeted() => _below?.OnGreeted();
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    protected override async ValueTask<int?> ReceiveAsync(Memory<byte> buffer, CancellationToken stop) =>
+        await _stream.ReadAsync(buffer, stop).ConfigureAwait(false) is > 0 and var count ? count : null;
+
+    protected override ValueTask SendAsync(ReadOnlyMemory<byte> bytes, CancellationToken stop) => _stream.WriteAsync(bytes, stop);
+
+    protected override void Release() => _stream.Dispose();
+
+    protected override bool IsLoss(Exception failure) => failure is AuthenticationException || base.IsLoss(failure);
+}

@@ -1,0 +1,88 @@
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using HyperToken.Configuration;
+using HyperToken.Links.Channels;
+using HyperToken.Overlay.Identity;
+
+namespace HyperToken.Links.Tls;
+
+/// <summary>Opens mutual TLS with the peers' own keys. It accepts any key: the <see cref="PeerAuthentication"/> that follows decides who may stay.</summary>
+internal sealed class TlsHandshake(KeyPair keys, LinkSettings settings)
+{
+    /// <summary>The name in ALPN by which a port tells peers from browsers.</summary>
+    public static readonly SslApplicationProtocol Protocol = new("hypertoken/1");
+
+    private readonly Lazy<SslStreamCertificateContext> _certificate = new(() => PeerCertificate.Create(keys));
+
+    /// <summary>Opens TLS on a TCP connection, which it owns from now on.</summary>
+    /// <exception cref="AuthenticationException">The other side does not speak this TLS, or has closed the connection.</exception>
+    /// <exception cref="OperationCanceledException">The other side took too long.</exception>
+    public Task<TlsChannel> OpenAsync(Stream connection, string remoteName, bool isDialler, CancellationToken limit) =>
+        OpenAsync(connection, below: null, remoteName, isDialler, limit);
+
+    /// <summary>Does the same inside another channel.</summary>
+    public Task<TlsChannel> OpenAsync(IByteChannel below, bool isDialler, CancellationToken limit) =>
+        OpenAsync(new PipeStream(below.Input, below.Output, () => below.Close(LinkCloseReason.Gone)), below, below.RemoteName, isDialler, limit);
+
+    /// <summary>Keeps a stranger's certificate from causing downloads of its issuers or of revocation lists.</summary>
+    private static X509ChainPolicy Offline() =>
+        new() { DisableCertificateDownloads = true, RevocationMode = X509RevocationMode.NoCheck, TrustMode = X509ChainTrustMode.CustomRootTrust };
+
+    private static bool HasCertificate(object stream, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors) => certificate is not null;
+
+    /// <summary>Checks afterwards, because Windows does not let a program choose its cipher suites.</summary>
+    private static bool IsStrong(SslStream stream) => stream.SslProtocol >= SslProtocols.Tls13 || stream.NegotiatedCipherSuite
+        is TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256
+        or TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384
+        or TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256;
+
+    private async Task<TlsChannel> OpenAsync(Stream connection, IByteChannel? below, string remoteName, bool isDialler, CancellationToken limit)
+    {
+        var stream = new SslStream(connection);
+        try
+        {
+            await (isDialler ? stream.AuthenticateAsClientAsync(ClientOptions(), limit) : stream.AuthenticateAsServerAsync(ServerOptions(), limit)).ConfigureAwait(false);
+            if (stream.NegotiatedApplicationProtocol != Protocol || stream.RemoteCertificate is not X509Certificate2 certificate)
+                throw new AuthenticationException("The other side is no peer.");
+            if (!IsStrong(stream))
+                throw new AuthenticationException($"The other side has chosen {stream.NegotiatedCipherSuite}, which lacks ECDHE or AEAD.");
+
+            return new TlsChannel(stream, PeerCertificate.IdOf(certificate), below, remoteName, settings.PipeBytes);
+        }
+        catch (Exception failure)
+        {
+            await stream.DisposeAsync().ConfigureAwait(false);
+            if (failure is IOException or CryptographicException or InvalidOperationException)
+                throw new AuthenticationException(failure.Message, failure);
+
+            throw;
+        }
+    }
+
+    // A resumed connection would exchange no certificates.
+    private SslClientAuthenticationOptions ClientOptions() => new()
+    {
+        TargetHost = "",
+        ApplicationProtocols = [Protocol],
+        EnabledSslProtocols = settings.TlsVersions,
+        ClientCertificateContext = _certificate.Value,
+        CertificateChainPolicy = Offline(),
+        RemoteCertificateValidationCallback = HasCertificate,
+        AllowTlsResume = false,
+        AllowRenegotiation = false,
+    };
+
+    private SslServerAuthenticationOptions ServerOptions() => new()
+    {
+        ApplicationProtocols = [Protocol],
+        EnabledSslProtocols = settings.TlsVersions,
+        ServerCertificateContext = _certificate.Value,
+        ClientCertificateRequired = true,
+        CertificateChainPolicy = Offline(),
+        RemoteCertificateValidationCallback = HasCertificate,
+        AllowTlsResume = false,
+        AllowRenegotiation = false,
+    };
+}

@@ -1,0 +1,133 @@
+using System.Net;
+using System.Net.Sockets;
+using Akka.Cluster;
+using HyperToken.Clustering.Links;
+using HyperToken.Inspection;
+using HyperToken.Overlay.Identity;
+
+namespace HyperToken.Clustering.Tests;
+
+/// <summary><c>hypertoken.link.cluster-port</c>.</summary>
+public sealed class DirectLinkTests
+{
+    private const string AnyPort = "hypertoken.link.cluster-port = 0";
+
+    [Fact]
+    public async Task A_link_should_move_to_TLS_of_its_own_while_objects_arrive_in_order()
+    {
+        await using var first = await ClusterNode.StartAsync(config: AnyPort);
+        await using var second = await ClusterNode.StartAsync(first, config: AnyPort);
+        var published = 0;
+        await Patience.UntilAsync(
+            async () =>
+            {
+                await second.PublishAsync($"{++published}");
+                return await CarriersAsync(first, second) is ["tcp tls", "tcp tls"];
+            },
+            "both sides use the direct link");
+
+        // Akka.Remote carries nothing any more.
+        await first.BlackholeAsync(second);
+        await second.PublishAsync($"{++published}");
+        await Patience.UntilAsync(() => first.Heard.Count >= published, "all objects have arrived");
+        Assert.Equal(Enumerable.Range(1, published).Select(number => $"{number}"), first.Heard.Cast<string>());
+        await first.PassThroughAsync(second);
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task The_port_should_admit_only_the_key_of_a_current_member()
+    {
+        var port = Ports.Free();
+        await using var first = await ClusterNode.StartAsync(config: $"hypertoken.link.cluster-port = {port}");
+        await using var second = await ClusterNode.StartAsync(first, config: $"{AnyPort}\nakka.cluster.run-coordinated-shutdown-when-down = off");
+        await UntilCarriersAsync("tcp tls", first, second);
+        using var keys = KeyPair.Generate();
+        var stranger = await first.System.HyperToken().StartPeerAsync(new PeerOptions { Keys = keys });
+        var address = $"127.0.0.1:{port}";
+
+        await Assert.ThrowsAsync<DialException>(() => stranger.IntroduceAsync(address));
+        Assert.Equal(first.Peer.Peer.Id, (await second.Peer.Peer.IntroduceAsync(address)).Id);
+
+        // The removed node goes on running, and has no reason to close the link itself.
+        await second.BlackholeAsync(first);
+        Cluster.Get(first.System).Down(second.Address);
+        await Patience.UntilAsync(async () => await CarriersAsync(first) is [], "the link has closed");
+        await Assert.ThrowsAsync<DialException>(() => second.Peer.Peer.IntroduceAsync(address));
+    }
+
+    [LinuxFact]
+    public async Task The_port_should_be_open_on_the_interface_of_Akka_Remote_only()
+    {
+        var port = Ports.Free();
+        await using var node = await ClusterNode.StartAsync(config: $"hypertoken.link.cluster-port = {port}");
+        using var there = new TcpClient("127.0.0.1", port);
+
+        Assert.ThrowsAny<SocketException>(() => new TcpClient("127.0.0.2", port).Dispose());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Akka_Remote_should_carry_the_link_to_a_node_without_a_port(bool isPortInUse)
+    {
+        using var other = new TcpListener(IPAddress.Loopback, 0);
+        other.Start();
+        await using var first = await ClusterNode.StartAsync(config: isPortInUse ? $"hypertoken.link.cluster-port = {((IPEndPoint)other.LocalEndpoint).Port}" : "");
+        await first.Peer.Tried;
+        await using var second = await ClusterNode.StartAsync(first, config: AnyPort);
+
+        await second.PublishAsync("hello");
+        await Patience.UntilAsync(() => first.Heard.Contains("hello"), "the object has arrived");
+        if (isPortInUse)
+        {
+            await first.Log.SaysAsync("cannot be used, so Akka.Remote carries");
+            return;
+        }
+
+        await second.Log.SaysAsync($"Akka.Remote carries the link to {first.Address}");
+        await UntilCarriersAsync("akkaRemote none", first, second);
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_port_that_cannot_be_reached_should_be_one_line_in_the_log()
+    {
+        await using var node = await ClusterNode.StartAsync();
+        var direct = new DirectLinks(node.System);
+        await direct.StartAsync(node.Peer.Peer, port: 0);
+        RemoteChannel[] links = [new(node.Address, bytes: 1024), new(node.Address, bytes: 1024)];
+        var moves = Array.ConvertAll(links, link =>
+        {
+            link.OnGreeted();
+            link.OnDirectPort(Ports.Free());
+            return direct.MoveAsync(link, PeerId.Derive(1, 1));
+        });
+
+        await node.Log.SaysAsync("Akka.Remote carries the link to");
+        Array.ForEach(links, link => link.Cut());
+        await Task.WhenAll(moves).WaitAsync(Patience.Limit);
+        Assert.Single(node.Log.Warnings, warning => warning.Contains("Akka.Remote carries", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_node_that_requires_encryption_should_get_TLS_inside_Akka_Remote()
+    {
+        await using var first = await ClusterNode.StartAsync(config: "hypertoken.link.encryption = required");
+        await using var second = await ClusterNode.StartAsync(first);
+
+        await UntilCarriersAsync("akkaRemote tls", first, second);
+        await second.PublishAsync("hello");
+        await Patience.UntilAsync(() => first.Heard.Contains("hello"), "the object has arrived");
+    }
+
+    private static Task UntilCarriersAsync(string carrier, params ClusterNode[] nodes) =>
+        Patience.UntilAsync(async () => (await CarriersAsync(nodes)).SequenceEqual(nodes.Select(_ => carrier)), $"each node has one link: {carrier}");
+
+    /// <summary>Leaves out the version of TLS, which depends on the system.</summary>
+    private static async Task<string[]> CarriersAsync(params ClusterNode[] nodes) =>
+    [
+        .. (await Task.WhenAll(nodes.Select(node => new PeerInspector(node.Peer.Peer).LinksAsync())))
+            .SelectMany(view => view.Links).Select(link => $"{link.Transport} {link.Encryption!.Split("1.")[0]}"),
+    ];
+}
