@@ -27,8 +27,11 @@ internal static class TlsOffer
     }
 
     /// <summary>Whether both sides go on with TLS: both can, and at least one wants to.</summary>
-    public static bool IsAgreed(ReadOnlySpan<byte> nonce, ReadOnlySpan<byte> otherNonce) =>
-        (Read(nonce), Read(otherNonce)) is (>= TlsWish.Wants, >= TlsWish.Can) or (>= TlsWish.Can, >= TlsWish.Wants);
+    public static bool IsAgreed(ReadOnlySpan<byte> nonce, ReadOnlySpan<byte> otherNonce)
+    {
+        var (own, other) = (Read(nonce), Read(otherNonce));
+        return own != TlsWish.Cannot && other != TlsWish.Cannot && (own >= TlsWish.Wants || other >= TlsWish.Wants);
+    }
 
     private static TlsWish Read(ReadOnlySpan<byte> nonce) => nonce[..^1].EndsWith(Mark) ? (TlsWish)nonce[^1] : TlsWish.Cannot;
 }
