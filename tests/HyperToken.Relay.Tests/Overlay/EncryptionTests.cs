@@ -90,16 +90,14 @@ public sealed class EncryptionTests
         Assert.Equal(2, removed);
         Assert.Empty(await a.CarriersAsync());
 
-        // The dialler masks its challenge, a binary message of 131 bytes. The wish stands before the key of 91 bytes.
         byte[] Strip(byte[] bytes)
         {
-            if (bytes is [0x82, 0xFE, 0, 131, ..])
-                bytes[^(91 + 8)] ^= 1;
-            else if (bytes.AsSpan().IndexOf("HT-TLS1"u8) is >= 0 and var mark)
-                bytes[mark] ^= 1;
-            else
+            // The dialler masks its WebSocket messages with the four bytes after their length.
+            var plain = bytes is [0x82, 0xFE, ..] ? [.. bytes.Select((each, i) => (byte)(each ^ bytes[4 + (i % 4)]))] : bytes;
+            if (plain.AsSpan().IndexOf("HT-TLS1"u8) is not (>= 0 and var mark))
                 return bytes;
 
+            bytes[mark] ^= 1;
             Interlocked.Increment(ref removed);
             return bytes;
         }
