@@ -69,10 +69,11 @@ public sealed class StartStopTests : LiveTestKit
         return peer;
     }
 
+    /// <summary>Leaves out the thread pool, which grows when the machine is busy.</summary>
     private static int Threads()
     {
         using var process = Process.GetCurrentProcess();
-        return process.Threads.Count;
+        return process.Threads.Count - ThreadPool.ThreadCount;
     }
 
     private sealed class Observer : IPeerObserver

@@ -54,7 +54,9 @@ public abstract class SupernodeNetworkTests : RoleTestKit
         const int messages = 60;
         var peers = await StartSettledAsync(Peers, supernodes: 6);
         var supernodes = await OfRoleAsync(peers, PeerRole.Supernode);
-        var victims = supernodes[..(supernodes.Length / 2)];
+
+        // The bootstrap peer survives. The younger supernodes may be milliseconds old, and leaves cannot turn to those that they have not heard of.
+        var victims = supernodes.Except([peers[0]]).Take(supernodes.Length / 2).ToArray();
         var survivors = peers.Except(victims).ToArray();
         var received = await CollectAsync(survivors);
         var sent = new List<(PeerId Origin, MessageId Id)>();
