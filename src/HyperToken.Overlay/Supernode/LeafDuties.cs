@@ -55,9 +55,7 @@ internal sealed class LeafDuties(
     public void JoinAgain(Turn turn)
     {
         _isJoinReported = false;
-        if (Supernodes.HasPrimary)
-            ReportJoined(turn.Output);
-        else
+        if (!Supernodes.HasPrimary)
             Ask(directory.BootstrapPeers, turn);
     }
 
@@ -87,8 +85,6 @@ internal sealed class LeafDuties(
         Supernodes.Fill(directory, turn);
         if (Supernodes.Count > wasAttached && _isJoinReported)
             turn.Signal(new ContactReturned(from));
-        if (Supernodes.HasPrimary)
-            ReportJoined(turn.Output);
     }
 
     /// <summary>Records what a peer announces about its role.</summary>
@@ -193,16 +189,21 @@ internal sealed class LeafDuties(
     }
 
     /// <summary>
-    /// Reports that a peer which was elected while it joined has joined, once those who were told of that have attached to it or have
-    /// had their time. Before, its broadcasts would reach nobody.
+    /// Reports the join once the peer has a primary supernode. A peer that was elected while it joined waits until those who were told of
+    /// that have attached to it or have had their time. Before, its broadcasts would reach nobody.
     /// </summary>
-    public void ReportElected(LeafSet leaves, Turn turn)
+    /// <remarks>The role has to be published first, because the application may ask something at once.</remarks>
+    public void ReportJoin(LeafSet leaves, Turn turn)
     {
-        if (_voters is null || (turn.Now < _votersDue && !_voters.IsSubsetOf(leaves.All.Where(leaf => leaf.IsPrimary).Select(leaf => leaf.Contact.Id))))
+        var isElected = _voters is not null
+            && (turn.Now >= _votersDue || _voters.IsSubsetOf(leaves.All.Where(leaf => leaf.IsPrimary).Select(leaf => leaf.Contact.Id)));
+        if (isElected)
+            (_voters, _votersDue) = (null, Instant.Never);
+        if (_isJoinReported || !(isElected || Supernodes.HasPrimary))
             return;
 
-        (_voters, _votersDue) = (null, Instant.Never);
-        ReportJoined(turn.Output);
+        _isJoinReported = true;
+        turn.Signal(new JoinCompleted(Supernodes.Count, 0, 0));
     }
 
     /// <summary>Records that the peer is a leaf again, but still in the mesh.</summary>
@@ -236,15 +237,6 @@ internal sealed class LeafDuties(
 
     /// <summary>Records that the peer has joined as a server. Others report that.</summary>
     public void JoinedAsServer() => _isJoinReported = true;
-
-    private void ReportJoined(IPeerOutput output)
-    {
-        if (_isJoinReported)
-            return;
-
-        _isJoinReported = true;
-        output.Signal(new JoinCompleted(Supernodes.Count, 0, 0));
-    }
 
     private void Ask(IReadOnlyList<Contact> contacts, Turn turn)
     {

@@ -117,7 +117,7 @@ public sealed partial class SupernodeComponent
         }
 
         Publish(output);
-        _leaf.ReportElected(_supernode.Leaves, turn);
+        _leaf.ReportJoin(_supernode.Leaves, turn);
     }
 
     /// <summary>Does everything that is due.</summary>
@@ -148,7 +148,7 @@ public sealed partial class SupernodeComponent
         }
 
         Publish(output);
-        _leaf.ReportElected(_supernode.Leaves, turn);
+        _leaf.ReportJoin(_supernode.Leaves, turn);
     }
 
     /// <summary>Computes the peer's own score from its measurements.</summary>

@@ -36,6 +36,17 @@ public sealed class UndialableLeafTests
         Assert.Empty(_output.TakeSent<CandidateFrame>());
     }
 
+    /// <summary>The application may ask something as soon as it hears of the join, and the peer has to know whom to ask by then.</summary>
+    [Fact]
+    public void It_should_publish_its_supernode_before_it_reports_the_join()
+    {
+        Join(Ids.Peer(1));
+        Accept(Ids.Peer(1));
+
+        Assert.Single(_output.Signals.TakeWhile(signal => signal is not JoinCompleted).OfType<RolePublished>().Last().Snapshot.Supernodes);
+        Assert.Single(_output.Take<JoinCompleted>());
+    }
+
     [Fact]
     public void Joining_again_should_be_answered_at_once_while_attached_and_else_by_the_new_seed()
     {
