@@ -51,34 +51,28 @@ public sealed class ClusterPeer : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(system);
         options ??= new ClusterPeerOptions();
         var running = system.WithExtension<Running, RunningProvider>();
-        if (running.Peer is { Peer.Stopped.IsCancellationRequested: false })
+        if (running is { Peer.Peer.Stopped.IsCancellationRequested: false } or { Starting.IsCompleted: false })
             throw new InvalidOperationException($"A HyperToken peer runs on {system.Name} already: ClusterPeer.Of returns it.");
 
-        var peer = await StartPeerAsync(system, new PeerOptions { Keys = options.Keys, Settings = options.Settings, Address = options.Address }).ConfigureAwait(false);
-        try
-        {
-            var topics = await HyperTokenTopics.StartAsync(peer).ConfigureAwait(false);
-            var status = await NetworkStatus.StartAsync(peer, ((ExtendedActorSystem)system).Provider.DefaultAddress.HostPort()).ConfigureAwait(false);
-            var keeper = await SeedKeeper.StartAsync(peer, new SeedOptions { Sources = [new ClusterMembers(system, options.Role)] }).ConfigureAwait(false);
+        return await (running.Starting = StartPartsAsync(system, options, running)).ConfigureAwait(false);
+    }
 
-            // The others would get a message from before the join only by repair, after later ones, and nodes that are new would leave it out.
-            _ = peer.HoldBroadcastsAsync(keeper.Tried);
-            return running.Peer = new ClusterPeer(peer, topics, status, keeper);
-        }
-        catch
-        {
-            await peer.KillAsync().ConfigureAwait(false);
-            throw;
-        }
+    /// <summary>Returns the peer of a node, also one that is still starting. If there is none, it starts one.</summary>
+    internal static Task<ClusterPeer> FindOrStartAsync(ActorSystem system, ClusterPeerOptions options) =>
+        system.WithExtension<Running, RunningProvider>().Starting is { IsFaulted: false } starting ? starting : StartAsync(system, options);
+
+    /// <exception cref="InvalidOperationException">The actor system is no node of a cluster.</exception>
+    internal static void CheckIsNode(ExtendedActorSystem system)
+    {
+        if (system.Provider is not Akka.Cluster.ClusterActorRefProvider)
+            throw new InvalidOperationException($"{system.Name} is no node of a cluster: set akka.actor.provider = cluster.");
     }
 
     /// <summary>Starts a peer that can be linked to those of other nodes, and leaves it to the caller to join them.</summary>
     internal static async Task<HyperTokenPeer> StartPeerAsync(ActorSystem system, PeerOptions options)
     {
         var node = (ExtendedActorSystem)system;
-        if (node.Provider is not Akka.Cluster.ClusterActorRefProvider)
-            throw new InvalidOperationException($"{system.Name} is no node of a cluster: set akka.actor.provider = cluster.");
-
+        CheckIsNode(node);
         RemoteLinkSerializer.Register(system);
         var port = (options.Settings ?? system.HyperToken().Settings).Link.ClusterPort;
         var direct = port is null ? null : new DirectLinks(system);
@@ -112,10 +106,32 @@ public sealed class ClusterPeer : IAsyncDisposable
             await Peer.LeaveAsync().ConfigureAwait(false);
     }
 
+    private static async Task<ClusterPeer> StartPartsAsync(ActorSystem system, ClusterPeerOptions options, Running running)
+    {
+        var peer = await StartPeerAsync(system, new PeerOptions { Keys = options.Keys, Settings = options.Settings, Address = options.Address }).ConfigureAwait(false);
+        try
+        {
+            var topics = await HyperTokenTopics.StartAsync(peer).ConfigureAwait(false);
+            var status = await NetworkStatus.StartAsync(peer, ((ExtendedActorSystem)system).Provider.DefaultAddress.HostPort()).ConfigureAwait(false);
+            var keeper = await SeedKeeper.StartAsync(peer, new SeedOptions { Sources = [new ClusterMembers(system, options.Role)] }).ConfigureAwait(false);
+
+            // The others would get a message from before the join only by repair, after later ones, and nodes that are new would leave it out.
+            _ = peer.HoldBroadcastsAsync(keeper.Tried);
+            return running.Peer = new ClusterPeer(peer, topics, status, keeper);
+        }
+        catch
+        {
+            await peer.KillAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+
     /// <summary>Remembers the peer of an actor system.</summary>
     private sealed class Running : IExtension
     {
         public ClusterPeer? Peer { get; set; }
+
+        public Task<ClusterPeer>? Starting { get; set; }
     }
 
     private sealed class RunningProvider : ExtensionIdProvider<Running>

@@ -35,6 +35,9 @@ internal static class HyperTokenPalette
         Query("stats", "stats", "Shows what it has counted, and what its process costs."),
         Query("log", "log", "Shows how far its named subscriptions are behind, and the state of its log file."),
         new(
+            "topics", "Shows who subscribes to a topic or to any, on all nodes.", [new(NameSwitch, "name", "The topic. Without it, all are shown.", IsMandatory: false), Peer],
+            typed => AskAsync(typed, "topics", typed.TextAfter(NameSwitch))),
+        new(
             "lookup", "Looks for a peer of the network, and shows who is closest to it.", [new(IdSwitch, "id", "The id to look for, 64 hexadecimal digits."), Peer],
             typed => AskAsync(typed, "lookup", typed.TextAfter(IdSwitch))),
         new("broadcast", "Sends a text to all peers of the network.", [new(TextSwitch, "text", "The text."), Peer], BroadcastAsync) { IsChange = true },

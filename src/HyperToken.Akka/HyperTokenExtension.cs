@@ -15,6 +15,7 @@ using HyperToken.Overlay.Strategy;
 using HyperToken.Peers;
 using HyperToken.Seeds;
 using HyperToken.Storage;
+using HyperToken.Topics;
 
 namespace HyperToken;
 
@@ -123,7 +124,7 @@ public sealed class HyperTokenExtension : IExtension
 
         var delaysAcks = options.DelaysAcks && AckPolicy.Suits(settings.Publish);
         settings = settings with { Peer = settings.Peer.For(contact) with { DelaysAcks = delaysAcks, HasLogFile = settings.Log.Path is not null } };
-        var memory = new PeerMemory(contact, settings, new LogHost(this, contact, settings, options.Cluster))
+        var memory = new PeerMemory(contact, settings, new LogHost(this, contact, settings, options.Cluster, PeerTopics.IsPrivate(contact, settings)))
         {
             Authentication = keys is null ? null : new PeerAuthentication(keys, settings),
         };

@@ -50,8 +50,9 @@ public sealed partial class HyperTokenPeer
         return (copies, limit);
     }
 
-    /// <summary>Ends all named subscriptions in order, while the links can still carry their cursors.</summary>
-    internal Task StopSubscriptionsAsync() => Log.Actor.IsNobody() ? Task.CompletedTask : StopSubscriptionsAsync(static _ => true);
+    /// <summary>Ends all groups and named subscriptions in order, while the links can still carry their cursors.</summary>
+    internal Task StopSubscriptionsAsync() =>
+        Task.WhenAll(_memory.Topics.LeaveGroupsAsync(), Log.Actor.IsNobody() ? Task.CompletedTask : StopSubscriptionsAsync(static each => !each.Key.IsGroup));
 
     internal async Task StopSubscriptionsAsync(Func<NamedSubscription, bool> which)
     {

@@ -1,4 +1,3 @@
-using Akka.Actor;
 using Akka.Event;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
@@ -59,15 +58,13 @@ public sealed partial class HyperTokenPeer
     /// <exception cref="ArgumentOutOfRangeException">The limit is out of range.</exception>
     /// <exception cref="PeerBusyException">The message was not published: see <see cref="BroadcastAsync(string, ReadOnlyMemory{byte})"/>.</exception>
     public Task<ReachKnown> BroadcastAcknowledgedAsync(string type, ReadOnlyMemory<byte> payload, TimeSpan limit) =>
-        PublishAcknowledgedAsync(type, payload, limit);
+        PublishAsync(new AcknowledgedPublication(type, payload, CheckReachLimit(limit)));
 
-    /// <summary>Publishes a message and counts the peers it reaches, and tells an actor of this node as soon as it is published.</summary>
-    internal Task<ReachKnown> PublishAcknowledgedAsync(
-        string type, ReadOnlyMemory<byte> payload, TimeSpan limit, (IActorRef Actor, object Message)? echo = null)
+    internal TimeSpan CheckReachLimit(TimeSpan limit)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(limit, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(limit, _timeout);
-        return PublishAsync(new AcknowledgedPublication(type, payload, limit) { Echo = echo });
+        return limit;
     }
 
     /// <inheritdoc cref="Publish"/>

@@ -37,6 +37,7 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
         _timeout = settings.AskTimeout;
         _memory = memory;
         _stopped = memory.Stopped;
+        memory.Topics.Peer = this;
     }
 
     /// <summary>The peer's id.</summary>
@@ -83,6 +84,9 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
 
     /// <summary>The strategy the peer follows now, read without asking its actor; <see cref="RoutingStrategy.Auto"/> until the peer has chosen one.</summary>
     internal RoutingStrategy Strategy => _memory.Strategy;
+
+    /// <summary>What outlives the peer's actors. Other threads may read only the parts that say so.</summary>
+    internal PeerMemory Memory => _memory;
 
     /// <summary>Joins a network.</summary>
     /// <param name="seeds">The bootstrap peers to join through; none, if this is the first peer of its network.</param>
@@ -182,6 +186,7 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     {
         // First, because subscribers may publish while they handle their last messages.
         await StopSubscriptionsAsync().ConfigureAwait(false);
+        wait = await _memory.Topics.LeaveAsync(wait).ConfigureAwait(false);
         _memory.Publications.IsLeaving = true;
         try
         {

@@ -11,6 +11,7 @@ using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Records;
 using HyperToken.Overlay.Strategy;
+using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Configuration;
@@ -67,6 +68,12 @@ public sealed record HyperTokenSettings
     /// <summary>The log file and named subscriptions (<c>hypertoken.log</c>).</summary>
     internal LogSettings Log { get; init; } = new();
 
+    /// <summary>The patterns of the topics that travel only to their subscribers (<c>hypertoken.topics.selective</c>).</summary>
+    internal IReadOnlyList<string> SelectiveTopics { get; init; } = [];
+
+    /// <summary>What the mediator still does through Akka's own (<c>hypertoken.topics.distributed-pub-sub</c>).</summary>
+    internal PubSubUse DistributedPubSub { get; init; }
+
     /// <summary>These settings for a helper peer, or for one of many. The log file belongs to the application's own peer.</summary>
     internal HyperTokenSettings WithoutLogFile => this with { Log = Log with { Path = null } };
 
@@ -99,6 +106,8 @@ public sealed record HyperTokenSettings
             AllowedPeers = ReadPeers(reader),
             ClaimsFile = reader.Section("claims").Text("file") is { Length: > 0 } file ? file : null,
             Log = LogSection.Read(reader.Section("log")),
+            SelectiveTopics = ReadSelective(reader.Section("topics")),
+            DistributedPubSub = reader.Section("topics").Choice("distributed-pub-sub", Enum.GetValues<PubSubUse>()),
             SupernodePreset = preset,
             Peer = ReadPeer(reader, broadcast with { MaxFramePayloadBytes = maxFrameBytes - OldFrameOverhead }) with { Supernode = supernode },
         };
@@ -117,6 +126,10 @@ public sealed record HyperTokenSettings
         });
         return peers.Count == 0 ? Array.Empty<PeerId>() : peers;
     }
+
+    /// <summary>Settings are compared as records, so all empty lists have to be the same.</summary>
+    private static IReadOnlyList<string> ReadSelective(SettingsReader reader) =>
+        reader.List("selective", TopicPattern.Form, static text => TopicPattern.IsValid(text) ? text : null) is [_, ..] patterns ? patterns : Array.Empty<string>();
 
     private static PeerSettings ReadPeer(SettingsReader reader, BroadcastSettings broadcast)
     {
@@ -271,4 +284,12 @@ public sealed record HyperTokenSettings
         MaxUnacknowledged = reader.Int("max-unacknowledged", 1, 1_000_000),
         LeaveWait = reader.Duration("leave-wait", TimeSpan.Zero, TimeSpan.FromMinutes(5)),
     };
+}
+
+/// <summary>The steps in which a running cluster moves away from DistributedPubSub, the last one first.</summary>
+internal enum PubSubUse
+{
+    Off,
+    Listen,
+    Publish,
 }

@@ -4,7 +4,9 @@ using System.Reflection;
 using Akka.Actor;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Status;
+using HyperToken.Overlay.Topics;
 using HyperToken.Peers;
+using HyperToken.Topics;
 
 namespace HyperToken.Inspection;
 
@@ -53,7 +55,7 @@ public sealed class NetworkStatus
             return running;
 
         var status = new NetworkStatus(peer, name ?? Environment.MachineName);
-        var props = Props.Create<StatusActor>(peer, (Func<PeerReport, NodeStatus>)status.Describe, (Action<IPeerEvent>)status.Note).WithDeploy(Deploy.Local);
+        var props = Props.Create<StatusActor>(peer, (Func<Task<NodeStatus>>)status.DescribeAsync, (Action<IPeerEvent>)status.Note).WithDeploy(Deploy.Local);
         status._actor = await peer.StartCompanionAsync(props, "status", new Interest(OnlyType: StatusQuestion.MessageType)).ConfigureAwait(false);
         return peer.Status = status;
     }
@@ -97,7 +99,7 @@ public sealed class NetworkStatus
             var isSample = question.Share < 1;
             var missing = isSample ? [] : FindMissing(answers, report);
             var whyAlone = reach.Reached == 0 ? _peer.WhyAlone ?? _peer.Obstacle : null;
-            var self = NodeView.Of(_peer.Id, Describe(report), answerMs: 0);
+            var self = NodeView.Of(_peer.Id, await DescribeAsync().ConfigureAwait(false), answerMs: 0);
             return new NetworkView(
                 _peer.Id.ToString(), reach.Reached + 1, reach.IsComplete && missing.Length == 0 && whyAlone is null, isSample,
                 [self, .. nodes.OrderBy(node => node.Name, StringComparer.Ordinal).ThenBy(node => node.Id, StringComparer.Ordinal)], missing)
@@ -152,8 +154,12 @@ public sealed class NetworkStatus
         }
     }
 
-    private NodeStatus Describe(PeerReport report)
+    private async Task<NodeStatus> DescribeAsync()
     {
+        var report = await _peer.InspectAsync().ConfigureAwait(false);
+        var listeners = _peer.Memory.Topics.Host is { } host ? await host.ListAsync(new TopicActor.ListListeners(Topic: null, IsOfThisNode: true)).ConfigureAwait(false) : [];
+        var topics = listeners.Where(each => each.Registration.Kind != RegistrationKind.Actor)
+            .AggregateBy(each => each.Registration.Name, 0, (sum, each) => sum + each.Count).OrderByDescending(topic => topic.Value).ToArray();
         var counters = report.Counters;
         return new NodeStatus(_name, Version, report.Role is { } role ? Words.Of(role.Snapshot.Role) : Words.Of(report.Self.Mode))
         {
@@ -174,6 +180,8 @@ public sealed class NetworkStatus
             Encryption = [.. report.LinkReports.Select(link => link.Carrier?.Encryption).OfType<string>().CountBy(kind => kind)],
             Subscriptions = report.Log.Subscriptions,
             SubscriptionCount = report.Log.Subscriptions.Count,
+            Topics = [.. topics.Take(NodeStatus.MaxTopics)],
+            TopicCount = topics.Length,
         };
     }
 }

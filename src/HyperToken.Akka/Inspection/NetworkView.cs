@@ -78,6 +78,14 @@ public sealed record NodeView(
     [JsonInclude]
     internal IReadOnlyDictionary<string, int> Encryption { get; init; } = new Dictionary<string, int>();
 
+    /// <summary>The numbers of its subscribers, for the topics and patterns with most.</summary>
+    [JsonInclude]
+    internal IReadOnlyDictionary<string, int> Topics { get; init; } = new Dictionary<string, int>();
+
+    /// <summary>The number of all its topics and patterns with subscribers.</summary>
+    [JsonInclude]
+    internal int TopicCount { get; init; }
+
     internal static NodeView Of(PeerId id, NodeStatus status, double answerMs) => new(
         id.ToString(), status.Name, status.Version, status.Role, status.IsRelay, Math.Round(status.Uptime.TotalMilliseconds), status.Clients,
         status.Links, status.Contacts, status.EstimatedPeers, status.Published, status.Delivered, status.Payloads, status.Repaired, status.Dropped,
@@ -86,5 +94,7 @@ public sealed record NodeView(
         Subscriptions = [.. status.Subscriptions.Select(SubscriptionView.Of)],
         SubscriptionCount = status.SubscriptionCount,
         Encryption = status.Encryption.ToDictionary(),
+        Topics = status.Topics.ToDictionary(),
+        TopicCount = status.TopicCount,
     };
 }

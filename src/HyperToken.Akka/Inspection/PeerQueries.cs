@@ -18,6 +18,7 @@ public static class PeerQueries
             new Query("stats", "what it has counted, and what its process costs", async () => await inspector.StatsAsync().ConfigureAwait(false)),
             new Lookup(inspector),
             new LogQuery(peer),
+            new TopicsQuery(peer),
         ];
     }
 

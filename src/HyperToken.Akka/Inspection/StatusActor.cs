@@ -11,15 +11,15 @@ internal sealed class StatusActor : UntypedActor
 {
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly HyperTokenPeer _peer;
-    private readonly Func<PeerReport, NodeStatus> _describe;
+    private readonly Func<Task<NodeStatus>> _describe;
     private readonly Action<IPeerEvent> _note;
     private readonly Dictionary<ulong, Action<Answer>> _asked = [];
     private int _answering;
 
     /// <param name="peer">The peer.</param>
-    /// <param name="describe">Sums up the peer's report.</param>
+    /// <param name="describe">Says how the peer is.</param>
     /// <param name="note">Is called when neighbours come and go.</param>
-    public StatusActor(HyperTokenPeer peer, Func<PeerReport, NodeStatus> describe, Action<IPeerEvent> note) => (_peer, _describe, _note) = (peer, describe, note);
+    public StatusActor(HyperTokenPeer peer, Func<Task<NodeStatus>> describe, Action<IPeerEvent> note) => (_peer, _describe, _note) = (peer, describe, note);
 
     protected override void PreStart() => Context.Watch(_peer.Actor);
 
@@ -78,8 +78,7 @@ internal sealed class StatusActor : UntypedActor
     /// <remarks>If this fails, this peer is about to stop, or the other one is gone. The other one waits for a limited time anyway.</remarks>
     private async Task AnswerAsync(StatusQuestion question, PeerId from, int hops)
     {
-        var report = await _peer.InspectAsync().ConfigureAwait(false);
-        var status = _describe(report) with { Hops = hops };
+        var status = await _describe().ConfigureAwait(false) with { Hops = hops };
         await _peer.SendAsync(from, StatusQuestion.MessageType, status.ToPayload(question.Number)).ConfigureAwait(false);
     }
 

@@ -25,8 +25,12 @@ internal interface ILink : IAttachment
 
     LinkTrust Trust => LinkTrust.None;
 
-    /// <summary>Whether the other side accepts a <see cref="LogFrame"/>. Peers of this process do.</summary>
-    bool KnowsLog => true;
+    /// <summary>The frames that the other side accepts beyond those of version 1. Peers of this process accept all.</summary>
+    LinkAbilities Abilities => LinkAbilities.All;
+
+    bool KnowsLog => Abilities.HasFlag(LinkAbilities.Log);
+
+    bool KnowsSessions => Abilities.HasFlag(LinkAbilities.Sessions);
 
     /// <summary>Whether this side has dialled.</summary>
     bool IsDialled { get; }

@@ -59,7 +59,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         _said = self.Contact;
         _ackDelay = channel.Trust == LinkTrust.Cluster ? new AckDelay(WakeWriter, TimeProvider.System) : null;
         _keepAlive = channel.SignsOfLife is null ? null : new KeepAlive();
-        _queue.Add(FrameCodec.Encode(new HelloFrame(_said) { Abilities = LinkAbilities.Packs | LinkAbilities.Log }));
+        _queue.Add(FrameCodec.Encode(new HelloFrame(_said) { Abilities = LinkAbilities.All }));
     }
 
     public bool IsDialled { get; }
@@ -91,7 +91,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     /// <summary>Whether <see cref="LookForLife"/> has to be called from time to time.</summary>
     public bool NeedsKeepAlive => _keepAlive is not null;
 
-    public bool KnowsLog { get; private set; }
+    public LinkAbilities Abilities { get; private set; }
 
     public Instant LastUsed => new(Volatile.Read(ref _lastUsed));
 
@@ -366,7 +366,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
             return StreamEnd.Faulty(FrameError.Forged);
 
         _knowsPacks = hello.Abilities.HasFlag(LinkAbilities.Packs);
-        KnowsLog = hello.Abilities.HasFlag(LinkAbilities.Log);
+        Abilities = hello.Abilities;
         Volatile.Write(ref _remote, hello.Contact);
         _unanswered = null;
         _self.Peer.Tell(new PeerActor.LinkUp(this), ActorRefs.NoSender);

@@ -2,11 +2,12 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using Akka.Actor;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Log;
 
 namespace HyperToken;
 
 /// <summary>
-/// A message of a named subscription. It comes again until it is confirmed, also after a restart. An actor can receive it as this type, or
+/// A message of a named subscription or a group. It comes again until it is confirmed, also after a restart. An actor can receive it as this type, or
 /// as a <see cref="Confirmable{T}"/> of the object's exact type.
 /// </summary>
 public abstract class Confirmable : INoSerializationVerificationNeeded
@@ -53,13 +54,16 @@ public sealed class Confirmable<T>(T message, bool mayBeRepeated, Action confirm
 /// needs no confirmation, and may be reported again after a crash.
 /// </summary>
 /// <param name="Topic">The subscription's topic, or empty for a peer's handler.</param>
-/// <param name="Name">The subscription's name.</param>
+/// <param name="Name">The name of the subscription or the group.</param>
 /// <param name="Publisher">The peer that published them, if that is known.</param>
 /// <param name="Count">Their number, if that is known. It includes those of other topics, because nobody knows their topics any more.</param>
 public sealed record SubscriptionGap(string Topic, string Name, PeerId? Publisher, long? Count) : INoSerializationVerificationNeeded
 {
     /// <summary>Whether the message has arrived, but no serializer of this node can read it.</summary>
     public bool IsUnreadable { get; init; }
+
+    internal static SubscriptionGap Of(SubscriptionKey key, LogGap gap) =>
+        new(key.Topic, key.Name, gap.Publisher, gap.Last == 0 ? null : (long)(gap.Last - gap.First + 1)) { IsUnreadable = gap.IsUnreadable };
 }
 
 /// <summary>Where a named subscription begins the first time. Once it has a cursor, it goes on from there.</summary>

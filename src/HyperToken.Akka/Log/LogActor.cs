@@ -104,7 +104,7 @@ internal sealed class LogActor(LogHost host) : UntypedActor, IWithTimers
                 Context.Stop(Self);
                 return;
             case Terminated { ActorRef: var stopped }:
-                foreach (var subscription in Log.Subscriptions.Where(each => each.Subscriber is LogSubscriber subscriber && subscriber.Actor.Equals(stopped)))
+                foreach (var subscription in Log.Subscriptions.Where(each => each.Subscriber is IHostedSubscriber subscriber && subscriber.Actor.Equals(stopped)))
                     subscription.Detach();
 
                 break;
@@ -116,12 +116,12 @@ internal sealed class LogActor(LogHost host) : UntypedActor, IWithTimers
         host.Wake();
     }
 
-    private void OnSubscribe(LogSubscriber subscriber, ReaderStart start)
+    private void OnSubscribe(IHostedSubscriber subscriber, ReaderStart start)
     {
-        if (host is { HasFile: false, Cluster: null })
+        if (host is { HasFile: false, Cluster: null } && !subscriber.Key.IsGroup)
             host.Warn(nameof(OnSubscribe), "Named subscriptions outside a cluster forget their place when the process ends, unless hypertoken.log.path names a file.");
 
-        if (Log.TrySubscribe(subscriber.Topic, subscriber.Name, start, subscriber))
+        if (Log.TrySubscribe(subscriber.Key, start, subscriber))
             Context.Watch(subscriber.Actor);
         else
             subscriber.Refuse(new InvalidOperationException($"A peer can have at most {LogComponent.MaxSubscriptions} named subscriptions."));
@@ -182,8 +182,8 @@ internal sealed class LogActor(LogHost host) : UntypedActor, IWithTimers
 
     internal sealed record PeerCrashed(Exception Cause) : IInput;
 
-    /// <summary>Answered through <see cref="LogSubscriber"/>.</summary>
-    internal sealed record Subscribe(LogSubscriber Subscriber, ReaderStart Start) : IRequest;
+    /// <summary>Answered through the subscriber.</summary>
+    internal sealed record Subscribe(IHostedSubscriber Subscriber, ReaderStart Start) : IRequest;
 
     /// <summary>Ends subscriptions in order. Answered with <see cref="PeerRequests.Done"/>.</summary>
     internal sealed record Stop(Func<NamedSubscription, bool> Which) : IRequest;

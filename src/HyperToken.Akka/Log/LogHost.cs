@@ -30,12 +30,12 @@ internal sealed class LogHost : ILogOutput
     private IReadOnlyCollection<LogEntry> _ownRecent = [];
     private int _isWoken;
 
-    public LogHost(HyperTokenExtension extension, Contact self, HyperTokenSettings settings, ICluster? cluster)
+    public LogHost(HyperTokenExtension extension, Contact self, HyperTokenSettings settings, ICluster? cluster, bool isPrivate)
     {
         (_extension, _settings, Cluster) = (extension, settings, cluster);
         Offset = extension.Clock.Origin - DateTimeOffset.UnixEpoch;
         var named = settings.Log.NodeName.Length == 0 && cluster is not null ? settings.Log with { NodeName = cluster.Self } : settings.Log;
-        Context = new LogContext(self, IsMember: cluster is not null, named, settings.Peer, this) { Now = Now, StartedAt = Now };
+        Context = new LogContext(self, IsMember: cluster is not null, named, settings.Peer, this) { Now = Now, StartedAt = Now, IsPrivate = isPrivate };
         Backlog = new LogBacklog(() => Peer.Tell(PublishQueue.Filled.Instance, ActorRefs.NoSender));
     }
 

@@ -15,17 +15,16 @@ namespace HyperToken.Log;
 /// <param name="name">The subscription's name.</param>
 /// <param name="actor">The actor.</param>
 /// <param name="isStream">Whether it is the source of a stream, which loses nothing and has to be completed.</param>
-internal sealed class LogSubscriber(HyperTokenPeer peer, IMessageFilter filter, string name, IActorRef actor, bool isStream) : ILogSubscriber
+internal sealed class LogSubscriber(HyperTokenPeer peer, IMessageFilter filter, string name, IActorRef actor, bool isStream) : IHostedSubscriber
 {
     public const int MaxNameLength = LogFrame.MaxNameLength;
 
     private readonly ILoggingAdapter _log = Logging.GetLogger(peer.Extension.System, typeof(LogSubscriber));
     private readonly TaskCompletionSource<Exception?> _begun = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Task _registered = Task.CompletedTask;
     private volatile bool _isStopping;
 
-    public string Topic => filter.Topic;
-
-    public string Name => name;
+    public SubscriptionKey Key { get; } = new(filter.Topic, name);
 
     public IActorRef Actor => actor;
 
@@ -33,14 +32,12 @@ internal sealed class LogSubscriber(HyperTokenPeer peer, IMessageFilter filter, 
 
     public bool HasEnded { get; private set; }
 
-    private SubscriptionKey Key => new(Topic, name);
-
     /// <exception cref="ArgumentException">The text cannot name a subscription or its topic.</exception>
     public static void CheckName(string text, string parameter)
     {
         ArgumentException.ThrowIfNullOrEmpty(text, parameter);
         if (text.Length > MaxNameLength)
-            throw new ArgumentException($"The {parameter} of a named subscription can have at most {MaxNameLength} characters.", parameter);
+            throw new ArgumentException($"The {parameter} of a named subscription or a group can have at most {MaxNameLength} characters.", parameter);
     }
 
     public LogSubscriber Subscribe(SubscriptionStart start)
@@ -48,6 +45,7 @@ internal sealed class LogSubscriber(HyperTokenPeer peer, IMessageFilter filter, 
         var now = peer.Log.Now;
         var ago = peer.Extension.Clock.Calendar.GetUtcNow() - start.Time ?? TimeSpan.Zero;
         var since = Instant.Max(Instant.Zero, Instant.Min(now, now + -ago));
+        _registered = filter.RegisterAsync(name, this);
         peer.Actor.Tell(new LogActor.Subscribe(this, new ReaderStart(since, now)), ActorRefs.NoSender);
         return this;
     }
@@ -58,12 +56,15 @@ internal sealed class LogSubscriber(HyperTokenPeer peer, IMessageFilter filter, 
         using var stopped = peer.Stopped.Register(OnEnded);
         if (await _begun.Task.ConfigureAwait(false) is { } failure)
             throw failure;
+
+        await _registered.ConfigureAwait(false);
     }
 
     public void Refuse(Exception cause)
     {
         _log.Error("Subscription {Subscription} cannot begin: {Cause}", Key, cause.Message);
         _begun.TrySetResult(cause);
+        filter.Unregister(name, this);
         if (isStream)
             actor.Tell(new Status.Failure(cause), ActorRefs.NoSender);
     }
@@ -92,14 +93,14 @@ internal sealed class LogSubscriber(HyperTokenPeer peer, IMessageFilter filter, 
         }
     }
 
-    public void OnGap(LogGap gap) => actor.Tell(
-        new SubscriptionGap(Topic, name, gap.Publisher, gap.Last == 0 ? null : (long)(gap.Last - gap.First + 1)) { IsUnreadable = gap.IsUnreadable }, ActorRefs.NoSender);
+    public void OnGap(LogGap gap) => actor.Tell(SubscriptionGap.Of(Key, gap), ActorRefs.NoSender);
 
     public void OnStopping() => _isStopping = true;
 
     public void OnEnded()
     {
         (HasEnded, _isStopping) = (true, true);
+        filter.Unregister(name, this);
         _begun.TrySetResult(new PeerUnavailableException($"Subscription {Key} has ended before it began: the peer or the subscriber has stopped, or another subscriber has its name."));
         if (isStream)
             actor.Tell(new Status.Success(Done.Instance), ActorRefs.NoSender);
@@ -126,6 +127,18 @@ internal sealed class LogSubscriber(HyperTokenPeer peer, IMessageFilter filter, 
     }
 }
 
+/// <summary>A subscriber as the log's actor knows it.</summary>
+internal interface IHostedSubscriber : ILogSubscriber
+{
+    SubscriptionKey Key { get; }
+
+    /// <summary>The subscription loses its subscriber when this actor stops.</summary>
+    IActorRef Actor { get; }
+
+    /// <summary>The subscription cannot begin.</summary>
+    void Refuse(Exception cause);
+}
+
 /// <summary>Chooses the broadcasts of a named subscription, and makes objects of them.</summary>
 internal interface IMessageFilter
 {
@@ -133,6 +146,13 @@ internal interface IMessageFilter
     string Topic { get; }
 
     bool Wants(EnvelopeBody message);
+
+    /// <summary>Tells publishers that a log wants the messages. The task ends when they know.</summary>
+    Task RegisterAsync(string name, LogSubscriber subscriber) => Task.CompletedTask;
+
+    void Unregister(string name, LogSubscriber subscriber)
+    {
+    }
 
     /// <summary>Returns null if this node cannot read the message.</summary>
     (object Content, IActorRef? Sender)? Read(EnvelopeBody message);

@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
 using System.Diagnostics;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Metrics;
 
@@ -8,6 +10,7 @@ namespace HyperToken.Metrics;
 /// Traces broadcasts: a span where one is published, and one at each peer that it reaches. The id of the trace is that of the message, so the spans of all
 /// peers belong together although nothing travels with the message, and a sampler that goes by the trace's id chooses the same messages everywhere.
 /// </summary>
+/// <remarks>An object of a topic carries its publisher's span instead, so that it belongs to the request that has made it.</remarks>
 internal static class MessageTraces
 {
     private static readonly ActivitySource Source = new(PeerMetrics.MeterName);
@@ -25,8 +28,28 @@ internal static class MessageTraces
             Add("receive", ActivityKind.Consumer, body.Id, body.Type, peer, hops);
     }
 
+    /// <summary>Begins the span in which the caller publishes an object. Returns null if nobody wants it.</summary>
+    public static Activity? StartPublish(string topic, in PeerId peer) =>
+        AreWanted ? Describe(Source.StartActivity("publish", ActivityKind.Producer), topic, peer) : null;
+
+    /// <summary>Begins the span in which this node hands an object to its subscribers. Returns null if nobody wants it.</summary>
+    public static Activity? StartReceive(TopicMessage message, in PeerId peer) =>
+        AreWanted && ActivityContext.TryParse(message.TraceParent, traceState: null, isRemote: true, out var parent)
+            ? Describe(Source.StartActivity("receive", ActivityKind.Consumer, parent), message.Topic, peer)
+            : null;
+
+    private static Activity? Describe(Activity? span, string topic, in PeerId peer)
+    {
+        span?.DisplayName = $"{span.OperationName} {topic}";
+        return span?.SetTag("messaging.system", "hypertoken").SetTag("messaging.destination.name", topic)
+            .SetTag("messaging.message.type", TopicMessage.MessageType).SetTag(PeerMetrics.PeerTag, peer.ShortId);
+    }
+
     private static void Add(string name, ActivityKind kind, in MessageId id, string type, string peer, int hops)
     {
+        if (type == TopicMessage.MessageType)
+            return;
+
         Span<byte> trace = stackalloc byte[MessageId.Size];
         id.Write(trace);
 

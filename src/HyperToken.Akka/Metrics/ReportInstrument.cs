@@ -71,6 +71,16 @@ internal sealed record ReportInstrument(InstrumentKind Kind, string Name, string
             report => [report.Log.Counters.Refused]),
         new(InstrumentKind.Counter, "hypertoken.log.dropped", "{item}", "Packs, requests, publishers and cursors for which the log had no room.",
             report => [report.Log.Counters.Dropped]),
+        new(InstrumentKind.Counter, "hypertoken.topic.unreadable", "{message}", "Objects that no serializer of this node could read, by type.",
+            report => report.Topics.Unreadable.Select(each => new Reading(each.Value, "hypertoken.object.type", each.Key))),
+        new(InstrumentKind.Counter, "hypertoken.topic.sent", "{message}", "Objects sent straight to the nodes that listen, once for each node.",
+            report => [report.Topics.Counters.Sent]),
+        new(InstrumentKind.Counter, "hypertoken.topic.broadcast", "{message}", "Objects of selective topics that were broadcast too, for a log or an older peer.",
+            report => [report.Topics.Counters.Broadcast]),
+        new(InstrumentKind.Counter, "hypertoken.topic.dropped", "{item}", "Objects, subscriptions and nodes that were malformed, or had no room or no receiver any more.",
+            report => [report.Topics.Counters.Dropped]),
+        new(InstrumentKind.Counter, "hypertoken.group.repeated", "{message}", "Messages that this node has handed to members of groups as possible repetitions.",
+            report => [report.Topics.Counters.Repeated]),
     ];
 
     private static IEnumerable<Reading> Subscriptions(PeerReport report, Func<SubscriptionReport, double> read) =>

@@ -3,6 +3,7 @@ using HyperToken.Metrics;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Peers;
@@ -42,6 +43,8 @@ internal sealed partial class PeerActor
                 _blueprint.Observer?.ReportReceived(broadcast, verdict == FrameVerdict.DuplicatePayload);
             else if (frame is LogFrame log)
                 _blueprint.Memory.Log.OnFrame(link, log, bytes.Length);
+            else if (frame is SessionFrame session)
+                _blueprint.Memory.Topics.OnFrame(link, session);
         }
 
         if (error != FrameError.None)
@@ -65,7 +68,10 @@ internal sealed partial class PeerActor
         if (MessageTraces.AreWanted)
             MessageTraces.Received(body, hops, _peer.Self.Id.ShortId);
 
-        _application.Deliver(body, hops);
+        if (body is { Target: not null, Type: TopicMessage.MessageType, ClientId: null })
+            _blueprint.Memory.Topics.OnMessage(body);
+        else
+            _application.Deliver(body, hops);
     }
 
     /// <summary>How the sender of a frame is to be known from now on, where the frame says so.</summary>

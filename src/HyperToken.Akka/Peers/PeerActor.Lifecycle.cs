@@ -25,6 +25,7 @@ internal sealed partial class PeerActor
         _transport = Context.Watch(Context.ActorOf(PropsOf<TransportActor>(_blueprint, _endpoint, _book), "transport"));
         _links = new PeerLinks(_blueprint, _book, _endpoint, _transport, this, HyperTokenExtension.For(Context.System).Limits, _log);
         _blueprint.Memory.Log.OnPeerStarted(Self, _book);
+        _blueprint.Memory.Topics.Links = _book;
     }
 
     protected override void PreRestart(Exception reason, object message)

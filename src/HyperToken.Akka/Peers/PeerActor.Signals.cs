@@ -4,6 +4,7 @@ using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
 using HyperToken.Storage;
+using HyperToken.Topics;
 
 namespace HyperToken.Peers;
 
@@ -122,6 +123,7 @@ internal sealed partial class PeerActor
     {
         Time = _now,
         Log = _blueprint.Memory.Log.Host.Report,
+        Topics = _blueprint.Memory.Topics.Host?.Report ?? TopicReport.Idle,
         Uptime = _now - _blueprint.Memory.Started,
     };
 }

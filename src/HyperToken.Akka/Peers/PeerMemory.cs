@@ -10,6 +10,7 @@ using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Supernode;
 using HyperToken.Publishing;
+using HyperToken.Topics;
 
 namespace HyperToken.Peers;
 
@@ -114,6 +115,9 @@ internal sealed class PeerMemory
 
     /// <summary>The way to the peer's log.</summary>
     public PeerLog Log { get; }
+
+    /// <summary>The way to the peer's topics.</summary>
+    public PeerTopics Topics { get; } = new();
 
     /// <summary>Cancelled once the peer has stopped for good: nobody has to wait for its answers any more.</summary>
     public CancellationToken Stopped => _stopped.Token;

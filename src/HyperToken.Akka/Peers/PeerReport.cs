@@ -6,6 +6,7 @@ using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Wire;
+using HyperToken.Topics;
 
 namespace HyperToken.Peers;
 
@@ -44,4 +45,7 @@ public sealed record PeerReport(
 
     /// <summary>The peer's log up to a second before.</summary>
     internal LogReport Log { get; init; } = LogReport.Idle;
+
+    /// <summary>What the peer's topics have counted.</summary>
+    internal TopicReport Topics { get; init; } = TopicReport.Idle;
 }

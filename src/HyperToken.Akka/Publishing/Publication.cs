@@ -15,11 +15,14 @@ internal abstract class Publication(string type, ReadOnlyMemory<byte> payload)
     /// <summary>The relay's client that wrote the message, or null if the peer did.</summary>
     public string? ClientId { get; init; }
 
-    /// <summary>Whether it waits as long as it takes. Messages of a relay do, because its clients wait with them.</summary>
-    public bool IsPatient { get; init; }
+    /// <summary>
+    /// Whether it waits as long as it takes. Messages of a relay do, because its clients wait with them. So does the broadcast of a
+    /// selective topic, whose subscribers have the object already.
+    /// </summary>
+    public bool IsPatient { get; set; }
 
     /// <summary>An actor, and what it is told once the message is published, in order with the broadcasts that arrive from others.</summary>
-    public (IActorRef Actor, object Message)? Echo { get; init; }
+    public (IActorRef Actor, object Message)? Echo { get; set; }
 
     /// <summary>How many log files the caller waits for, and how long. If null, it waits only for this peer's own, if there is one.</summary>
     public (int Copies, TimeSpan Limit)? OnDisk { get; init; }

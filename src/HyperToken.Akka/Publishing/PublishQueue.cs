@@ -7,8 +7,8 @@ using HyperToken.Overlay.Broadcast;
 namespace HyperToken.Publishing;
 
 /// <summary>
-/// Holds publications until the peer's stream asks for its next pack. Any thread may add to it, and only the first publication of a
-/// burst wakes the peer's actor. The queue outlives a crash of that actor.
+/// Holds publications until the peer's stream asks for its next pack, or its topics have room. Any thread may add to it, and only the
+/// first publication of a burst wakes the actor. The queue outlives a crash of that actor.
 /// </summary>
 internal sealed class PublishQueue(PublishSettings settings)
 {
@@ -36,6 +36,9 @@ internal sealed class PublishQueue(PublishSettings settings)
                 return _waiting.Count + _patient.Count;
         }
     }
+
+    /// <inheritdoc cref="Pause"/>
+    public bool IsPaused => Volatile.Read(ref _isPaused);
 
     /// <summary>Publications that gathered during a pause do not count while the peer works them off.</summary>
     private int MaxWaiting => (int)Math.Min(int.MaxValue, (long)settings.MaxWaiting + _backlog);
@@ -77,6 +80,16 @@ internal sealed class PublishQueue(PublishSettings settings)
 
             _backlog = Math.Min(_backlog, _waiting.Count);
             return publication is not null;
+        }
+    }
+
+    /// <summary>Returns true if nothing waits. Then an actor gets <see cref="Filled"/> as soon as something does.</summary>
+    public bool TrySleep(IActorRef actor)
+    {
+        lock (_lock)
+        {
+            _idlePeer = _waiting.Count + _patient.Count == 0 ? actor : null;
+            return _idlePeer is not null;
         }
     }
 

@@ -1,11 +1,13 @@
+using System.Text;
 using Akka.Actor;
 using HyperToken.Log;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Topics;
-using HyperToken.Publishing;
 
 namespace HyperToken.Topics;
 
-/// <content>Subscriptions and objects that survive restarts.</content>
+/// <content>Subscriptions and groups that survive restarts.</content>
 public sealed partial class HyperTokenTopics
 {
     /// <summary>
@@ -35,37 +37,70 @@ public sealed partial class HyperTokenTopics
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         ArgumentException.ThrowIfNullOrEmpty(name);
-        return _peer.StopSubscriptionsAsync(subscription => (subscription.Key.Topic, subscription.Key.Name) == (topic, name));
+        return Peer.StopSubscriptionsAsync(subscription => subscription.Key == new SubscriptionKey(topic, name));
     }
 
-    /// <summary>Publishes an object. The task ends when enough nodes have it in their log files.</summary>
-    /// <param name="topic">The topic.</param>
-    /// <param name="message">The object.</param>
-    /// <param name="copies">The number of files, 1 to 8. This node's own counts.</param>
-    /// <param name="limit">How long to wait for them, at most an hour.</param>
-    /// <inheritdoc cref="HyperTokenPeer.BroadcastStoredAsync" path="/exception"/>
-    public Task PublishStoredAsync(string topic, object message, int copies, TimeSpan limit)
-    {
-        var sender = ActorCell.GetCurrentSelfOrNoSender();
-        return _peer.PublishAsync(new PlainPublication(TopicMessage.MessageType, Write(topic, message, sender))
-        {
-            Echo = (_actor, new TopicActor.Published(topic, message, sender)),
-            OnDisk = HyperTokenPeer.CheckCopies(copies, limit),
-        });
-    }
+    /// <summary>
+    /// Makes an actor a member of a group. One member of each group gets each object of the topic, on whatever node, at least once. If it stops or does
+    /// not confirm in time, another one gets the object, marked as a possible repetition. Like a named subscription, a group goes on where it was.
+    /// </summary>
+    /// <param name="topic">The topic, at most 256 characters.</param>
+    /// <param name="group">The group's name in the whole network, at most 256 characters.</param>
+    /// <param name="member">
+    /// An actor of this node. It receives each object as a <see cref="Confirmable"/>, and a <see cref="SubscriptionGap"/> for those that are lost.
+    /// </param>
+    public void SubscribeGroup(string topic, string group, IActorRef member) => Tell(SubscriptionOf(Group(topic, group), Local(member, nameof(member))));
+
+    /// <summary>Does the same as <see cref="SubscribeGroup"/>. The task ends when the group has begun, and the other nodes know the member.</summary>
+    /// <remarks>In a cluster that is after the node has joined, so do not await it in a step of the start that comes before.</remarks>
+    public Task SubscribeGroupAsync(string topic, string group, IActorRef member) =>
+        RequestAsync(SubscriptionOf(Group(topic, group), Local(member, nameof(member))), Timeout.InfiniteTimeSpan);
+
+    /// <summary>Takes a member out of its group. It waits up to 3 seconds for open confirmations, and then gives those objects to other members.</summary>
+    public Task UnsubscribeGroupAsync(string topic, string group, IActorRef member) => RemoveAsync(Group(topic, group), member);
 
     internal IMessageFilter FilterOf(string topic)
     {
         LogSubscriber.CheckName(topic, nameof(topic));
-        return new TopicFilter(topic, _reader);
+        return new TopicFilter(topic, _host);
+    }
+
+    private static Registration Group(string topic, string group)
+    {
+        LogSubscriber.CheckName(topic, nameof(topic));
+        LogSubscriber.CheckName(group, nameof(group));
+        return new Registration(RegistrationKind.Member, topic, group);
+    }
+
+    private static IActorRef Local(IActorRef actor, string parameter)
+    {
+        ArgumentNullException.ThrowIfNull(actor, parameter);
+        return actor is IActorRefScope { IsLocal: false }
+            ? throw new ArgumentException($"The {parameter} must be an actor of this node: confirmations cannot cross the network.", parameter)
+            : actor;
     }
 
     private LogSubscriber SubscriberOf(string topic, string name, IActorRef subscriber)
     {
         LogSubscriber.CheckName(name, nameof(name));
-        ArgumentNullException.ThrowIfNull(subscriber);
-        return subscriber is IActorRefScope { IsLocal: false }
-            ? throw new ArgumentException("The subscriber must be an actor of this node: confirmations cannot cross the network.", nameof(subscriber))
-            : new LogSubscriber(_peer, FilterOf(topic), name, subscriber, isStream: false);
+        return new LogSubscriber(Peer, FilterOf(topic), name, Local(subscriber, nameof(subscriber)), isStream: false);
+    }
+
+    /// <summary>Chooses the objects of one topic for a named subscription, and has publishers broadcast them.</summary>
+    private sealed class TopicFilter(string topic, TopicHost host) : IMessageFilter
+    {
+        private readonly byte[] _name = Encoding.UTF8.GetBytes(topic);
+
+        public string Topic => topic;
+
+        public bool Wants(EnvelopeBody message) => TopicMessage.IsOf(_name, message);
+
+        public Task RegisterAsync(string name, LogSubscriber subscriber) => host.Peer.Memory.Topics.AskUnlessStoppedAsync(Change(name, subscriber, runs: true), way: default);
+
+        public void Unregister(string name, LogSubscriber subscriber) => host.Actor.Tell(Change(name, subscriber, runs: false), ActorRefs.Nobody);
+
+        public (object Content, IActorRef? Sender)? Read(EnvelopeBody message) => TopicMessage.TryRead(message) is { } written ? host.Reader.Read(written) : null;
+
+        private TopicActor.NamedChanged Change(string name, LogSubscriber subscriber, bool runs) => new(new Registration(RegistrationKind.Named, topic, name), subscriber, runs);
     }
 }

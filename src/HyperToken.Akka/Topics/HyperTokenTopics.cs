@@ -1,15 +1,11 @@
 using Akka.Actor;
-using HyperToken.Links.Sockets;
-using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Topics;
 using HyperToken.Peers;
-using HyperToken.Publishing;
-using Serialization = Akka.Serialization.Serialization;
 
 namespace HyperToken.Topics;
 
 /// <summary>
-/// Publishes objects to every node of a network, and delivers them to the actors that have subscribed to their topic. Each subscriber gets an object
+/// Publishes objects to the nodes of a network, and delivers them to the actors that have subscribed to their topic. Each subscriber gets an object
 /// once, also if its node was cut off for up to two minutes when the object was published. Any thread may call it.
 /// </summary>
 /// <remarks>
@@ -20,28 +16,19 @@ namespace HyperToken.Topics;
 /// topics.Subscribe("prices", actor);
 /// await topics.PublishAsync("prices", new PriceChanged("ACME", 12.5m));
 /// </code></example>
-public sealed partial class HyperTokenTopics
+public sealed partial class HyperTokenTopics : ITopics
 {
-    private readonly HyperTokenPeer _peer;
-    private readonly ExtendedActorSystem _system;
-    private readonly IActorRef _actor;
-    private readonly TopicReader _reader;
+    private readonly TopicHost _host;
 
-    private HyperTokenTopics(HyperTokenPeer peer, IActorRef actor, TopicReader reader)
-    {
-        _peer = peer;
-        _system = (ExtendedActorSystem)peer.Extension.System;
-        _actor = actor;
-        _reader = reader;
-    }
+    private HyperTokenTopics(TopicHost host) => _host = host;
 
-    /// <summary>How many objects arrived that no serializer of this node could read. The log says which.</summary>
-    public long Unreadable => _reader.Unreadable;
+    /// <summary>How many objects arrived that no serializer of this node could read. The log and a metric name their types.</summary>
+    public long Unreadable => _host.Reader.UnreadableByType.Sum(each => each.Value);
 
     /// <summary>Delivers the objects.</summary>
-    internal IActorRef Actor => _actor;
+    internal IActorRef Actor => _host.Actor;
 
-    internal HyperTokenPeer Peer => _peer;
+    internal HyperTokenPeer Peer => _host.Peer;
 
     /// <summary>Starts the topics of a peer. They stop when the peer stops.</summary>
     /// <param name="peer">The peer that connects this node to the others.</param>
@@ -49,12 +36,7 @@ public sealed partial class HyperTokenTopics
     public static async Task<HyperTokenTopics> StartAsync(HyperTokenPeer peer)
     {
         ArgumentNullException.ThrowIfNull(peer);
-        if (IsOpenToStrangers(peer))
-            throw new InvalidOperationException("Topics create objects from what other peers send. Set hypertoken.network-secret or hypertoken.allowed-peers, so that strangers cannot send any.");
-
-        var reader = new TopicReader((ExtendedActorSystem)peer.Extension.System);
-        var props = Props.Create<TopicActor>(peer.Actor, new PeerClock(), new TopicSubscriptions(), reader, peer.Settings.Peer.Broadcast.CatchUp).WithDeploy(Deploy.Local);
-        return new HyperTokenTopics(peer, await peer.StartCompanionAsync(props, "topics", new Interest(WantsBatches: true)).ConfigureAwait(false), reader);
+        return new HyperTokenTopics(await peer.Memory.Topics.StartAsync().ConfigureAwait(false));
     }
 
     /// <summary>Has an actor get every object that is published to a topic from now on, by this node or another. It ends when the actor stops.</summary>
@@ -63,99 +45,87 @@ public sealed partial class HyperTokenTopics
     /// <param name="delivery">Whether it gets them in order or at once.</param>
     /// <param name="withRecent">
     /// Whether to begin with earlier objects: those that this node still keeps for others, from up to two minutes ago. The node keeps none from before its
-    /// own start.
+    /// own start, and none of selective topics.
     /// </param>
-    public void Subscribe(string topic, IActorRef subscriber, TopicDelivery delivery = TopicDelivery.InOrder, bool withRecent = false)
-    {
-        ArgumentException.ThrowIfNullOrEmpty(topic);
-        ArgumentNullException.ThrowIfNull(subscriber);
-        _actor.Tell(new TopicActor.Subscribe(topic, subscriber, delivery, withRecent), ActorRefs.Nobody);
-    }
+    public void Subscribe(string topic, IActorRef subscriber, TopicDelivery delivery = TopicDelivery.InOrder, bool withRecent = false) =>
+        Tell(SubscriptionOf(Topic(topic), subscriber) with { Delivery = delivery, WithRecent = withRecent });
 
     /// <summary>Does the same as <see cref="Subscribe"/>. The task ends when the subscription has begun.</summary>
     /// <param name="topic">The topic.</param>
     /// <param name="subscriber">The actor. It receives the objects themselves.</param>
     /// <param name="delivery">Whether it gets them in order or at once.</param>
-    public Task SubscribeAsync(string topic, IActorRef subscriber, TopicDelivery delivery = TopicDelivery.InOrder)
-    {
-        ArgumentException.ThrowIfNullOrEmpty(topic);
-        ArgumentNullException.ThrowIfNull(subscriber);
-        return _peer.AskAsync<PeerRequests.Done>(_actor, new TopicActor.Subscribe(topic, subscriber, delivery, WithRecent: false));
-    }
+    public Task SubscribeAsync(string topic, IActorRef subscriber, TopicDelivery delivery = TopicDelivery.InOrder) =>
+        SubscribeAsync(topic, subscriber, delivery, withRecent: false);
+
+    /// <summary>Does the same as <see cref="Subscribe"/>, in order. The task ends when the subscription has begun.</summary>
+    public Task SubscribeAsync(string topic, IActorRef subscriber, bool withRecent) => SubscribeAsync(topic, subscriber, TopicDelivery.InOrder, withRecent);
+
+    /// <summary>Does the same as <see cref="Subscribe"/>. The task ends when the subscription has begun.</summary>
+    public Task SubscribeAsync(string topic, IActorRef subscriber, TopicDelivery delivery, bool withRecent) =>
+        RequestAsync(SubscriptionOf(Topic(topic), subscriber) with { Delivery = delivery, WithRecent = withRecent });
 
     /// <summary>Ends a subscription.</summary>
     public void Unsubscribe(string topic, IActorRef subscriber)
     {
-        ArgumentException.ThrowIfNullOrEmpty(topic);
         ArgumentNullException.ThrowIfNull(subscriber);
-        _actor.Tell(new TopicActor.Unsubscribe(topic, subscriber), ActorRefs.Nobody);
+        Tell(new TopicActor.Unsubscribe(Topic(topic), subscriber));
     }
 
     /// <summary>Ends a subscription. The task ends when nothing more will come.</summary>
-    public async Task UnsubscribeAsync(string topic, IActorRef subscriber)
+    public async Task UnsubscribeAsync(string topic, IActorRef subscriber) => await RemoveAsync(Topic(topic), subscriber).ConfigureAwait(false);
+
+    /// <summary>Has an actor get the objects of all topics that match a pattern, each once and in order. It ends when the actor stops.</summary>
+    /// <param name="pattern">
+    /// Words between dots, as in NATS: <c>prices.*</c> matches <c>prices.tea</c>, and <c>prices.&gt;</c> also matches <c>prices.tea.green</c>.
+    /// </param>
+    /// <param name="subscriber">The actor. It receives the objects themselves.</param>
+    /// <exception cref="ArgumentException">A word is empty, or <c>&gt;</c> is not the last.</exception>
+    public void SubscribePattern(string pattern, IActorRef subscriber) => Tell(SubscriptionOf(Pattern(pattern), subscriber));
+
+    /// <summary>Does the same as <see cref="SubscribePattern"/>. The task ends when the subscription has begun.</summary>
+    public Task SubscribePatternAsync(string pattern, IActorRef subscriber) => RequestAsync(SubscriptionOf(Pattern(pattern), subscriber));
+
+    /// <summary>Ends a subscription to a pattern. The task ends when nothing more will come.</summary>
+    public Task UnsubscribePatternAsync(string pattern, IActorRef subscriber) => RemoveAsync(Pattern(pattern), subscriber);
+
+    /// <summary>Lists who subscribes to a topic, on all nodes. The first call on a node takes a moment, and has all nodes share their subscriptions from then on.</summary>
+    public async Task<IReadOnlyList<TopicSubscribers>> SubscribersAsync(string topic) =>
+        [.. (await _host.ListAsync(new TopicActor.ListListeners(Topic(topic).Name)).ConfigureAwait(false)).Select(each => each.ToSubscribers())];
+
+    /// <summary>Lists who listens to anything, on all nodes.</summary>
+    internal Task<ListenerInfo[]> ListenersAsync() => _host.ListAsync(new TopicActor.ListListeners(Topic: null));
+
+    /// <param name="request">A request of <see cref="TopicActor"/>.</param>
+    /// <param name="way">How long the actor itself may have to wait for others before it answers.</param>
+    internal Task RequestAsync(object request, TimeSpan way = default) => Peer.AskAsync<PeerRequests.Done>(Actor, request, way);
+
+    internal Task RemoveAsync(Registration from, IActorRef subscriber)
     {
-        ArgumentException.ThrowIfNullOrEmpty(topic);
         ArgumentNullException.ThrowIfNull(subscriber);
-        try
-        {
-            await _peer.AskAsync<PeerRequests.Done>(_actor, new TopicActor.Unsubscribe(topic, subscriber)).ConfigureAwait(false);
-        }
-        catch (PeerUnavailableException)
-        {
-            // The topics have stopped with their peer, so nothing more will come.
-        }
+        return Peer.Memory.Topics.AskUnlessStoppedAsync(new TopicActor.Unsubscribe(from, subscriber), way: default);
     }
 
-    /// <summary>Publishes an object. The task ends when it is on its way, and in this node's log file if there is one; it waits while most links are full.</summary>
-    /// <param name="topic">The topic.</param>
-    /// <param name="message">The object.</param>
-    /// <param name="sender">The sender that subscribers see; by default the actor that calls this, as with <c>Tell</c>.</param>
-    /// <exception cref="PeerBusyException">The object was not published: see <see cref="HyperTokenPeer.BroadcastAsync(string, ReadOnlyMemory{byte})"/>.</exception>
-    /// <exception cref="PeerUnavailableException">The peer has stopped, as it does when the node shuts down.</exception>
-    /// <exception cref="Storage.LogFileException">The object was sent, but the log file cannot be written.</exception>
-    /// <exception cref="ArgumentException">The object is longer than <c>hypertoken.broadcast.max-payload</c>.</exception>
-    public Task PublishAsync(string topic, object message, IActorRef? sender = null)
+    private static TopicActor.Subscribe SubscriptionOf(Registration to, IActorRef subscriber)
     {
-        sender ??= ActorCell.GetCurrentSelfOrNoSender();
-        return _peer.PublishAsync(new PlainPublication(TopicMessage.MessageType, Write(topic, message, sender))
-        {
-            Echo = (_actor, new TopicActor.Published(topic, message, sender)),
-        });
+        ArgumentNullException.ThrowIfNull(subscriber);
+        return new TopicActor.Subscribe(to, subscriber);
     }
 
-    /// <summary>Publishes an object, and counts the nodes that have it.</summary>
-    /// <param name="topic">The topic.</param>
-    /// <param name="message">The object.</param>
-    /// <param name="limit">How long to wait for the nodes: more than zero, and less than <c>hypertoken.ask-timeout</c>.</param>
-    /// <param name="sender">The sender that subscribers see; by default the actor that calls this, as with <c>Tell</c>.</param>
-    /// <returns>How many other nodes are known to have the object, and whether all have reported.</returns>
-    /// <exception cref="PeerBusyException">The object was not published: see <see cref="HyperTokenPeer.BroadcastAsync(string, ReadOnlyMemory{byte})"/>.</exception>
-    public Task<ReachKnown> PublishAcknowledgedAsync(string topic, object message, TimeSpan limit, IActorRef? sender = null)
-    {
-        sender ??= ActorCell.GetCurrentSelfOrNoSender();
-        return _peer.PublishAcknowledgedAsync(
-            TopicMessage.MessageType, Write(topic, message, sender), limit, (_actor, new TopicActor.Published(topic, message, sender)));
-    }
-
-    /// <summary>Whether anybody can be linked to a peer: it has a key for links over a network, and neither a secret nor a cluster around it.</summary>
-    private static bool IsOpenToStrangers(HyperTokenPeer peer) =>
-        peer.Keys is not null && peer.Settings.NetworkSecret is null && peer.Settings.AllowedPeers.Count == 0
-        && (!peer.Contact.IsDialable || UrlDialler.Reaches(peer.Contact.Address));
-
-    private byte[] Write(string topic, object message, IActorRef? sender)
+    private static Registration Topic(string topic)
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
-        ArgumentNullException.ThrowIfNull(message);
-
-        // Actor references get the address at which other nodes reach this one.
-        return Serialization.WithTransport(_system, (_system.Serialization, topic, message, sender), static state =>
-        {
-            var (serialization, topic, message, sender) = state;
-            var serializer = serialization.FindSerializerFor(message);
-            var path = sender is null || sender.IsNobody() ? "" : Serialization.SerializedActorPath(sender);
-            return new TopicMessage(topic, serializer.Identifier, Serialization.ManifestFor(serializer, message), serializer.ToBinary(message), path).ToPayload();
-        });
+        return new Registration(RegistrationKind.Topic, topic);
     }
+
+    private static Registration Pattern(string pattern)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(pattern);
+        return TopicPattern.IsValid(pattern)
+            ? new Registration(RegistrationKind.Pattern, pattern)
+            : throw new ArgumentException($"'{pattern}' is no pattern. A pattern has {TopicPattern.Form}.", nameof(pattern));
+    }
+
+    private void Tell(object request) => Actor.Tell(request, ActorRefs.Nobody);
 }
 
 /// <summary>When a subscriber gets a message.</summary>

@@ -1,12 +1,16 @@
 using Akka.Actor;
+using Akka.Event;
 using HyperToken.Overlay;
+using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Peers;
+using HyperToken.Publishing;
 
 namespace HyperToken.Topics;
 
-/// <summary>Delivers the objects that other nodes publish to the subscribers on this one. It stops with its peer.</summary>
-internal sealed class TopicActor : UntypedActor, IWithTimers
+/// <summary>Delivers objects to the actors of this node, and runs its <see cref="TopicRouter"/>. It stops with its peer.</summary>
+internal sealed partial class TopicActor : UntypedActor, IWithTimers
 {
     /// <summary>Longer than a peer needs to fetch what it has missed while it was cut off.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
@@ -14,59 +18,78 @@ internal sealed class TopicActor : UntypedActor, IWithTimers
     /// <summary>Longer than a node needs to join, and to fetch what it has missed meanwhile.</summary>
     private static readonly TimeSpan NewFor = TimeSpan.FromSeconds(30);
 
+    private readonly TopicHost _host;
     private readonly TopicInbox _inbox;
-    private readonly PeerClock _clock;
-    private readonly IActorRef _peer;
-    private readonly TopicSubscriptions _subscriptions;
-    private readonly TopicReader _reader;
     private readonly Action<TopicMessage> _deliverInOrder;
     private DeadlineTimer _timer = null!;
 
-    /// <param name="peer">The peer that hears the other nodes.</param>
-    /// <param name="clock">Counts from the start of the topics on this node.</param>
-    /// <param name="subscriptions">Who has subscribed.</param>
-    /// <param name="reader">Makes objects of the messages.</param>
-    /// <param name="catchesUp">Whether the peer fetches messages from before its time. The subscribers get them then, even if later ones were faster.</param>
-    public TopicActor(IActorRef peer, PeerClock clock, TopicSubscriptions subscriptions, TopicReader reader, bool catchesUp)
+    public TopicActor(TopicHost host)
     {
-        _inbox = new TopicInbox(Patience, newUntil: catchesUp ? Instant.Zero : Instant.Zero + NewFor);
-        _clock = clock;
-        _peer = peer;
-        _subscriptions = subscriptions;
-        _reader = reader;
-        _deliverInOrder = message => Deliver(message, TopicDelivery.InOrder);
+        // A peer that catches up fetches messages from before its time. Subscribers get them then, even if later ones were faster.
+        _inbox = new TopicInbox(Patience, newUntil: host.Peer.Settings.Peer.Broadcast.CatchUp ? Instant.Zero : host.StartedAt + NewFor);
+        _host = host;
+        _deliverInOrder = message => Subscriptions.Deliver(message, TopicDelivery.InOrder);
+        host.Actor = Self;
     }
+
+    /// <summary>A message that may come after the topics have stopped.</summary>
+    internal interface IInput : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
+    private TopicSubscriptions Subscriptions => _host.Subscriptions;
+
+    private TopicRouter Router => _host.Router;
+
+    private Instant Now => _host.Context.Now;
+
     protected override void PreStart()
     {
-        _timer = new DeadlineTimer(Timers, _clock);
-        Context.Watch(_peer);
-        foreach (var subscriber in _subscriptions.Subscribers)
+        _timer = new DeadlineTimer(Timers, _host.Clock);
+        Context.Watch(_host.Peer.Actor);
+        foreach (var subscriber in Subscriptions.Actors)
             Context.Watch(subscriber);
-        if (_subscriptions.Late.Count > 0)
-            _peer.Tell(PeerRequests.Recall.Instance);
+        if (_host.Late.Count > 0)
+            _host.Peer.Actor.Tell(PeerRequests.Recall.Instance);
+        if (Router.IsStarted || !_host.Queue.TrySleep(Self) || _host.Peer.Settings.SelectiveTopics.Count > 0)
+            Self.Tell(PublishQueue.Filled.Instance);
     }
+
+    /// <summary>Keeps the queue open, which <see cref="PostStop"/> would close.</summary>
+    protected override void PreRestart(Exception reason, object message)
+    {
+    }
+
+    protected override void PostStop() => _host.Queue.Close($"Peer {_host.Peer.Id.ShortId} has stopped.");
 
     protected override void OnReceive(object message)
     {
+        _host.Context.Now = _host.Clock.Now;
         switch (message)
         {
             case MessagesReceived batch:
                 Hear(batch);
-                break;
+                return;
             case Published published:
-                Tell(published.Message, _subscriptions.Of(published.Topic, TopicDelivery.InOrder), published.Sender);
-                Tell(published.Message, _subscriptions.Of(published.Topic, TopicDelivery.AtOnce), published.Sender);
+                Subscriptions.Tell(published.Topic, published.Message, published.Sender, delivery: null);
+                return;
+            case Woken woken:
+                Advance(woken);
+                return;
+            case PacketArrived arrived:
+                Router.OnPacket(arrived.From, arrived.Packet);
                 break;
-            case Subscribe { WithRecent: true } subscribe:
-                _subscriptions.AddLate(subscribe);
-                _peer.Tell(PeerRequests.Recall.Instance);
+            case PublishQueue.Filled:
+                Router.Start();
                 break;
-            case Subscribe subscribe:
-                Add(subscribe);
-                Sender.Tell(PeerRequests.Done.Instance);
+            case Confirmed confirmed:
+                Router.Members.Confirm(confirmed.Task);
+                break;
+            case GroupNews news:
+                news.Apply();
+                break;
+            case MembershipChanged { Change: MembershipChange.LinkOpened } opened when Router.IsStarted:
+                _host.OnNeighbour(opened.Contact.Id, isNewLink: true);
                 break;
             case PeerRequests.RecentBroadcasts recent:
                 AddLate(recent);
@@ -75,68 +98,41 @@ internal sealed class TopicActor : UntypedActor, IWithTimers
                 // The peer has crashed instead of answering.
                 AddLate(new PeerRequests.RecentBroadcasts([]));
                 break;
-            case Unsubscribe unsubscribe:
-                _subscriptions.Remove(unsubscribe.Topic, unsubscribe.Subscriber);
-                Sender.Tell(PeerRequests.Done.Instance);
-                break;
-            case Terminated { ActorRef: var gone } when gone.Equals(_peer):
+            case Terminated { ActorRef: var gone } when gone.Equals(_host.Peer.Actor):
                 Context.Stop(Self);
-                break;
+                return;
             case Terminated { ActorRef: var gone }:
-                _subscriptions.Remove(gone);
+                Subscriptions.Remove(gone);
                 break;
             case Tick:
                 _timer.Fired();
-                _inbox.Advance(_clock.Now, _deliverInOrder);
+                _inbox.Advance(Now, _deliverInOrder);
                 _timer.Arm(_inbox.NextDeadline);
                 break;
             case IPeerEvent:
                 // The peer tells its companions everything. This event is no message.
-                break;
+                return;
             default:
-                Unhandled(message);
+                OnRequest(message, Sender);
                 break;
         }
+
+        Wake();
     }
 
     private void Hear(MessagesReceived batch)
     {
-        var (now, isWantedAtOnce) = (_clock.Now, _subscriptions.Have(TopicDelivery.AtOnce));
         foreach (var (body, _) in batch.Messages)
         {
             if (body.Target is not null)
                 continue;
-            if (isWantedAtOnce && TopicMessage.TryRead(body) is { } arrived)
-                Deliver(arrived, TopicDelivery.AtOnce);
+            if (Subscriptions.IsWantedAtOnce && TopicMessage.TryReadForSubscribers(body) is { } arrived)
+                Subscriptions.Deliver(arrived, TopicDelivery.AtOnce);
 
-            _inbox.Hear(body, now, _deliverInOrder);
+            _inbox.Hear(body, Now, _deliverInOrder);
         }
 
         _timer.Arm(_inbox.NextDeadline);
-    }
-
-    private void Deliver(TopicMessage message, TopicDelivery delivery)
-    {
-        if (_subscriptions.Of(message.Topic, delivery) is { Count: > 0 } subscribers)
-            Tell(message, subscribers);
-    }
-
-    private void Tell(TopicMessage message, IReadOnlyList<IActorRef> subscribers)
-    {
-        if (_reader.Read(message) is var (content, sender))
-            Tell(content, subscribers, sender);
-    }
-
-    private static void Tell(object content, IReadOnlyList<IActorRef> subscribers, IActorRef? sender)
-    {
-        for (var i = 0; i < subscribers.Count; i++)
-            subscribers[i].Tell(content, sender);
-    }
-
-    private void Add(Subscribe subscribe)
-    {
-        _subscriptions.Add(subscribe.Topic, subscribe.Subscriber, subscribe.Delivery);
-        Context.Watch(subscribe.Subscriber);
     }
 
     /// <summary>
@@ -145,27 +141,32 @@ internal sealed class TopicActor : UntypedActor, IWithTimers
     /// </summary>
     private void AddLate(PeerRequests.RecentBroadcasts recent)
     {
-        if (_subscriptions.Late.Count == 0)
+        if (_host.Late.Count == 0)
             return;
 
         var broadcasts = recent.Envelopes.SelectMany(envelope => envelope.OpenAll()).ToArray();
-        foreach (var late in _subscriptions.Late)
+        foreach (var (late, caller) in _host.Late)
         {
-            foreach (var message in _inbox.Replay(broadcasts, withWaiting: late.Delivery == TopicDelivery.AtOnce).Where(message => message.Topic == late.Topic))
-                Tell(message, [late.Subscriber]);
+            foreach (var message in _inbox.Replay(broadcasts, withWaiting: late.Delivery == TopicDelivery.AtOnce).Where(message => late.To.Covers(message.Topic)))
+            {
+                if (_host.Reader.Read(message) is var (content, sender))
+                    late.Subscriber.Tell(content, sender);
+            }
 
-            Add(late);
+            Add(late, caller);
         }
 
-        _subscriptions.Late.Clear();
+        _host.Late.Clear();
     }
 
-    /// <summary>Deliver an object that this node itself has published.</summary>
+    /// <summary>Deliver an object that this node itself has broadcast.</summary>
     internal sealed record Published(string Topic, object Message, IActorRef? Sender) : INoSerializationVerificationNeeded;
 
-    /// <summary>Add a subscriber. Answered with <see cref="PeerRequests.Done"/>, unless it wants recent messages first.</summary>
-    internal sealed record Subscribe(string Topic, IActorRef Subscriber, TopicDelivery Delivery, bool WithRecent) : INoSerializationVerificationNeeded;
+    internal sealed record PacketArrived(PeerId From, SessionPacket Packet) : IInput;
 
-    /// <summary>Remove a subscriber. Answered with <see cref="PeerRequests.Done"/>.</summary>
-    internal sealed record Unsubscribe(string Topic, IActorRef Subscriber) : INoSerializationVerificationNeeded;
+    /// <summary>A member of a group has handled a message.</summary>
+    internal sealed record Confirmed(OpenTask Task) : IInput;
+
+    /// <summary>The log has something for the dispatcher of a group.</summary>
+    internal sealed record GroupNews(Action Apply) : IInput;
 }

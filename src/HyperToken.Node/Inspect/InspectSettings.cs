@@ -9,7 +9,7 @@ internal sealed record InspectSettings
     /// <summary>The admin endpoint to ask if the user names none.</summary>
     public const string DefaultUrl = "127.0.0.1:9100";
 
-    private static readonly string[] PlainQueries = ["peer", "table", "links", "roles", "stats", "log", "network", "cluster", "relay"];
+    private static readonly string[] PlainQueries = ["peer", "table", "links", "roles", "stats", "log", "topics", "network", "cluster", "relay"];
 
     /// <summary>The admin endpoint: the URL before <c>admin</c>, with a slash at the end.</summary>
     public required Uri Endpoint { get; init; }

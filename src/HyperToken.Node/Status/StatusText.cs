@@ -8,6 +8,8 @@ namespace HyperToken.Node.Status;
 /// <summary>Shows a network as text.</summary>
 internal static class StatusText
 {
+    private const int MaxTopics = 20;
+    private static readonly string[] TopicColumns = ["topic", "on", "subscribers"];
     private static readonly string[] Columns = ["name", "role", "version", "up", "answer", "clients", "links", "sent", "delivered", "copies", "repaired", "dropped", "memory", "encryption"];
     private static readonly string[] SubscriptionColumns = ["subscription", "topic", "on", "state", "behind", "delay", "unconfirmed", "gaps"];
 
@@ -17,7 +19,7 @@ internal static class StatusText
         var network = answer.Deserialize<NetworkView>(JsonSerializerOptions.Web)!;
         yield return Summary(network);
         yield return "";
-        foreach (var line in Table([Columns, .. network.Nodes.Select(Row)], words: 3).Concat(Subscriptions(network.Nodes)))
+        foreach (var line in Table([Columns, .. network.Nodes.Select(Row)], words: 3).Concat(Topics(network.Nodes)).Concat(Subscriptions(network.Nodes)))
             yield return line;
 
         if (network.Missing.Count > 0)
@@ -32,6 +34,18 @@ internal static class StatusText
     {
         int[] widths = [.. rows[0].Select((_, column) => rows.Max(row => row[column].Length))];
         return rows.Select(row => string.Join("  ", row.Select((cell, column) => column < words ? cell.PadRight(widths[column]) : cell.PadLeft(widths[column]))).TrimEnd());
+    }
+
+    private static IEnumerable<string> Topics(IReadOnlyList<NodeView> nodes)
+    {
+        var topics = nodes.SelectMany(node => node.Topics, (node, topic) => (Name: topic.Key, Node: node.Name, Count: (long)topic.Value))
+            .GroupBy(each => each.Name, (name, all) => (Name: name, Nodes: all.Select(each => each.Node).ToArray(), Count: all.Sum(each => each.Count)))
+            .OrderByDescending(topic => topic.Count).ThenBy(topic => topic.Name, StringComparer.Ordinal)
+            .ToArray();
+        var rows = topics.Take(MaxTopics).Select(topic => (string[])
+            [Printable.Of(topic.Name), topic.Nodes.Length > 2 ? Text($"{topic.Nodes.Length} nodes") : Printable.Of(string.Join(", ", topic.Nodes)), Text($"{topic.Count}")]);
+        string[] omission = topics.Length > MaxTopics || nodes.Any(node => node.TopicCount > node.Topics.Count) ? ["There are more: 'hypertoken inspect topics' shows all"] : [];
+        return topics.Length == 0 ? [] : ["", .. Table([TopicColumns, .. rows], words: 2), .. omission];
     }
 
     private static IEnumerable<string> Subscriptions(IReadOnlyList<NodeView> nodes)

@@ -88,14 +88,12 @@ internal sealed class LogComponent
     public IReadOnlyCollection<LogEntry> ReadOwnRecent() => _local.ReadOwnRecent();
 
     /// <summary>Begins a subscription, or gives it another subscriber.</summary>
-    /// <param name="topic">The topic, or empty for a peer's handler.</param>
-    /// <param name="name">The name.</param>
+    /// <param name="key">Its name.</param>
     /// <param name="start">Where it begins if it has no cursor.</param>
     /// <param name="subscriber">The subscriber.</param>
     /// <returns>False if there are <see cref="MaxSubscriptions"/> others.</returns>
-    public bool TrySubscribe(string topic, string name, ReaderStart start, ILogSubscriber subscriber)
+    public bool TrySubscribe(SubscriptionKey key, ReaderStart start, ILogSubscriber subscriber)
     {
-        var key = new SubscriptionKey(topic, name);
         if (!_subscriptions.ContainsKey(key) && _subscriptions.Count < MaxSubscriptions)
             _subscriptions.Add(key, new NamedSubscription(_context, key, start, _catalog, _keepers, NewReader));
 

@@ -21,6 +21,9 @@ internal sealed record LogContext(Contact Self, bool IsMember, LogSettings Setti
     /// <summary>The time at which the peer started.</summary>
     public required Instant StartedAt { get; init; }
 
+    /// <summary>Whether strangers cannot join the network. Only then does it keep the cursors of groups for peers outside a cluster.</summary>
+    public bool IsPrivate { get; init; }
+
     public LogCounters Counters { get; } = new();
 
     public bool ChecksSignatures => Self.IsSigned && Peer.Signatures != SignaturePolicy.Off;

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Status;
@@ -20,6 +21,9 @@ public sealed record NodeStatus(string Name, string Version, string Role)
 
     /// <summary>The most <see cref="Subscriptions"/> that an answer lists.</summary>
     internal const int MaxSubscriptions = 8;
+
+    /// <summary>The most <see cref="Topics"/> that an answer lists.</summary>
+    internal const int MaxTopics = 16;
 
     private const int MaxEncryptions = 8;
 
@@ -77,6 +81,12 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     /// <summary>How many of its links over a network have each kind of encryption.</summary>
     internal IReadOnlyList<KeyValuePair<string, int>> Encryption { get; init; } = [];
 
+    /// <summary>The numbers of its subscribers by topic, the highest first.</summary>
+    internal IReadOnlyList<KeyValuePair<string, int>> Topics { get; init; } = [];
+
+    /// <summary>The number of its topics, which includes those that the answer leaves out.</summary>
+    internal int TopicCount { get; init; }
+
     /// <summary>The payload of the answer to a question.</summary>
     public byte[] ToPayload(ulong question)
     {
@@ -103,6 +113,8 @@ public sealed record NodeStatus(string Name, string Version, string Role)
             Subscriptions = { Subscriptions.Take(MaxSubscriptions).Select(Write) },
             SubscriptionCount = (uint)SubscriptionCount,
             Encryption = { Encryption.ToDictionary(kind => kind.Key, kind => (uint)kind.Value) },
+            Topics = { Topics.Take(MaxTopics).DistinctBy(topic => Cut(topic.Key)).ToDictionary(topic => Cut(topic.Key), topic => (uint)topic.Value) },
+            TopicCount = (uint)TopicCount,
         };
         told.Linked.AddRange(Linked.Take(MaxLinked));
         return new StatusPayload { Told = told }.ToByteArray();
@@ -138,23 +150,15 @@ public sealed record NodeStatus(string Name, string Version, string Role)
             Subscriptions = [.. told.Subscriptions.Take(MaxSubscriptions).Select(Read)],
             SubscriptionCount = Int(told.SubscriptionCount),
             Encryption = [.. told.Encryption.Where(kind => kind.Key.Length <= MaxNameLength).Take(MaxEncryptions).Select(kind => KeyValuePair.Create(kind.Key, Int(kind.Value)))],
+            Topics = [.. told.Topics.Where(topic => topic.Key.Length <= MaxNameLength).Take(MaxTopics).Select(topic => KeyValuePair.Create(topic.Key, Int(topic.Value)))],
+            TopicCount = Int(told.TopicCount),
         };
     }
 
     internal static StatusPayload? Open(EnvelopeBody message)
     {
         ArgumentNullException.ThrowIfNull(message);
-        if (message.Type != StatusQuestion.MessageType || message.ClientId is not null)
-            return null;
-
-        try
-        {
-            return StatusPayload.Parser.ParseFrom(message.Payload.Span);
-        }
-        catch (InvalidProtocolBufferException)
-        {
-            return null;
-        }
+        return message is { Type: StatusQuestion.MessageType, ClientId: null } ? ProtobufReader.TryParse(StatusPayload.Parser, message.Payload.Span) : null;
     }
 
     private static StatusSubscription Write(SubscriptionReport report) => new()

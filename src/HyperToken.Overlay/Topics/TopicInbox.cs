@@ -55,7 +55,7 @@ public sealed class TopicInbox
     {
         ArgumentNullException.ThrowIfNull(broadcast);
         _deliver = deliver;
-        var item = new Item(TopicMessage.TryRead(broadcast));
+        var item = new Item(TopicMessage.TryReadForSubscribers(broadcast));
         var held = _order.Held;
         _order.Add(broadcast.Origin, broadcast.Incarnation, broadcast.Sequence, item, now, _open);
         if (_order.Held <= held || item.IsOpened)
@@ -84,7 +84,7 @@ public sealed class TopicInbox
             .ToDictionary(publisher => publisher.Key, publisher => new Queue<EnvelopeBody>(publisher.OrderBy(broadcast => broadcast.Sequence)));
         return recent.Select(broadcast => publishers[(broadcast.Origin, broadcast.Incarnation)].Dequeue())
             .Where(broadcast => withWaiting || !_order.IsHeld(broadcast.Origin, broadcast.Incarnation, broadcast.Sequence))
-            .Select(TopicMessage.TryRead)
+            .Select(TopicMessage.TryReadForSubscribers)
             .OfType<TopicMessage>();
     }
 

@@ -17,6 +17,12 @@ public sealed record TopicMessage(string Topic, int SerializerId, string Manifes
     /// <summary>The type of the broadcasts that carry such messages. Relays do not pass them to their clients.</summary>
     public const string MessageType = "hypertoken:topic";
 
+    /// <summary>Whether subscribers get it through a session. Its broadcast, if there is one, is for logs and older peers.</summary>
+    internal bool IsSelective { get; init; }
+
+    /// <summary>The span that has published it, or empty.</summary>
+    internal string TraceParent { get; init; } = "";
+
     /// <summary>The payload of the broadcast.</summary>
     public byte[] ToPayload() => new TopicPayload
     {
@@ -25,6 +31,8 @@ public sealed record TopicMessage(string Topic, int SerializerId, string Manifes
         Manifest = Manifest,
         Content = UnsafeByteOperations.UnsafeWrap(Content),
         Sender = Sender,
+        IsSelective = IsSelective,
+        TraceParent = TraceParent,
     }.ToByteArray();
 
     /// <summary>Whether a broadcast belongs to a topic, whose name is given in UTF-8. It reads only the first field.</summary>
@@ -37,17 +45,18 @@ public sealed record TopicMessage(string Topic, int SerializerId, string Manifes
     public static TopicMessage? TryRead(EnvelopeBody broadcast)
     {
         ArgumentNullException.ThrowIfNull(broadcast);
-        if (broadcast.Type != MessageType || broadcast.ClientId is not null)
-            return null;
-
-        try
-        {
-            var payload = TopicPayload.Parser.ParseFrom(broadcast.Payload.Span);
-            return new TopicMessage(payload.Topic, payload.Serializer, payload.Manifest, payload.Content.Memory, payload.Sender);
-        }
-        catch (InvalidProtocolBufferException)
-        {
-            return null;
-        }
+        return broadcast is { Type: MessageType, ClientId: null } ? TryRead(broadcast.Payload.Span) : null;
     }
+
+    /// <summary>Reads a broadcast for the subscribers of this node, who get selective topics another way.</summary>
+    internal static TopicMessage? TryReadForSubscribers(EnvelopeBody broadcast) => TryRead(broadcast) is { IsSelective: false } message ? message : null;
+
+    /// <summary>Returns null if the payload is malformed.</summary>
+    internal static TopicMessage? TryRead(ReadOnlySpan<byte> bytes) => ProtobufReader.TryParse(TopicPayload.Parser, bytes) is { } payload
+        ? new TopicMessage(payload.Topic, payload.Serializer, payload.Manifest, payload.Content.Memory, payload.Sender)
+        {
+            IsSelective = payload.IsSelective,
+            TraceParent = payload.TraceParent,
+        }
+        : null;
 }

@@ -41,6 +41,10 @@ internal static class ContactCodec
         writer.WriteField(ContactRecord.SignatureFieldNumber, proof.Signature.Span);
     }
 
+    /// <summary>Reads an encoded record. Returns null if it is malformed.</summary>
+    public static Contact? Read(ByteString record) =>
+        ProtobufReader.TryParse(ContactRecord.Parser, record.Span) is { } parsed && TryRead(parsed, out var contact) ? contact : null;
+
     public static ContactRecord ToRecord(Contact contact)
     {
         var bytes = new byte[LengthOf(contact)];

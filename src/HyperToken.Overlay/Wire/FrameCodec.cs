@@ -22,6 +22,7 @@ namespace HyperToken.Overlay.Wire;
 /// <item><term>FindClaims, ClaimDigest</term><description>see <see cref="ClaimFrameCodec"/></description></item>
 /// <item><term>Hello, FindNode, FindNodeReply, Digest, Fetch, Store, FindRecordReply, KeepClaim, KeptClaims</term><description>a message of overlay.proto</description></item>
 /// <item><term>Log</term><description>a message of log.proto</description></item>
+/// <item><term>Session</term><description>a message of topic.proto</description></item>
 /// </list>
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -123,6 +124,8 @@ public static class FrameCodec
                 return Head(ClaimFrameCodec.Encode(digest));
             case LogFrame log:
                 return Head(EncodeMessage(FrameKind.Log, log.Message));
+            case SessionFrame session:
+                return Head(EncodeMessage(FrameKind.Session, session.Packet));
             default:
                 throw new ArgumentException($"The frame type {frame.GetType().Name} cannot be encoded.", nameof(frame));
         }
@@ -240,6 +243,8 @@ public static class FrameCodec
                 return ClaimFrameCodec.DecodeDigest(encoded, out frame);
             case FrameKind.Log:
                 return DecodeMessage(encoded, LogMessage.Parser, LogFrame.FromMessage, out frame);
+            case FrameKind.Session:
+                return DecodeMessage(encoded, SessionPacket.Parser, static packet => new SessionFrame(packet), out frame);
             default:
                 return FrameError.UnknownKind;
         }

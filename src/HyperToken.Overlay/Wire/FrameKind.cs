@@ -102,4 +102,7 @@ public enum FrameKind : byte
 
     /// <summary>Replay and cursors. Protobuf. Only peers that say so in their hello know it.</summary>
     Log = 36,
+
+    /// <summary>Subscriptions, and objects for their subscribers alone. Protobuf. Only peers that say so in their hello know it.</summary>
+    Session = 37,
 }

@@ -42,6 +42,17 @@ internal enum LinkAbilities : ulong
 
     /// <summary><see cref="LogFrame"/>. Other peers are not asked.</summary>
     Log = 2,
+
+    /// <summary><see cref="SessionFrame"/>. Other peers get selective topics by broadcast.</summary>
+    Sessions = 4,
+
+    All = Packs | Log | Sessions,
+}
+
+/// <summary>A packet between the topics of two peers. Only peers with <see cref="LinkAbilities.Sessions"/> know it.</summary>
+internal sealed record SessionFrame(Messages.SessionPacket Packet) : Frame
+{
+    public override FrameKind Kind => FrameKind.Session;
 }
 
 /// <summary>Asks whether the receiver is alive.</summary>

@@ -8,6 +8,20 @@ internal static class ProtobufReader
     private const int MaxNumberBytes = 10;
     private const int MaxField = (1 << 29) - 1;
 
+    /// <summary>Reads a whole message with its generated parser. Returns null if it is malformed.</summary>
+    public static TMessage? TryParse<TMessage>(MessageParser<TMessage> parser, ReadOnlySpan<byte> bytes)
+        where TMessage : class, IMessage<TMessage>
+    {
+        try
+        {
+            return parser.ParseFrom(bytes);
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Reads the next field: a number, or content that has a length. A number of fixed length comes as content.</summary>
     public static bool TryReadField(ref ReadOnlyMemory<byte> bytes, out ulong field, out ulong number, out ReadOnlyMemory<byte> content)
     {

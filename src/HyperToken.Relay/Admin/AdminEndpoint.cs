@@ -43,11 +43,11 @@ public sealed class AdminEndpoint : IDisposable
         settings.Check();
         _settings = settings;
 
-        // An application may have had a question named "log" before peers had one, and keeps it.
-        var isLog = queries.ToLookup(query => query is LogQuery);
-        _queries = isLog[false].ToDictionary(query => query.Name);
-        foreach (var log in isLog[true])
-            _queries.TryAdd(log.Name, log);
+        // An application may have had a question named "log" or "topics" before peers had one, and keeps it.
+        var isLater = queries.ToLookup(query => query is LogQuery or TopicsQuery);
+        _queries = isLater[false].ToDictionary(query => query.Name);
+        foreach (var later in isLater[true])
+            _queries.TryAdd(later.Name, later);
 
         _peer = peer;
         _metrics = new MetricsCollector(settings.ShowsRuntime ? [PeerMetrics.MeterName, RuntimeMeter] : [PeerMetrics.MeterName]);

@@ -43,7 +43,7 @@ internal sealed class CheckedSubscriber(Service service, ServiceNode node, TimeS
     {
         var (life, now) = (node.Life, node.Life.Log.Now);
         (_subscribedAt, _busyUntil, _earlierKeepers, HasBegun) = (service.Now, service.Now, [.. _lastSave.Keepers], false);
-        life.Do(() => life.Log.Post(log => log.TrySubscribe(topic: "", Name, new ReaderStart(Instant.Max(Instant.Zero, now + -ago), now), this)));
+        life.Do(() => life.Log.Post(log => log.TrySubscribe(new SubscriptionKey(Topic: "", Name), new ReaderStart(Instant.Max(Instant.Zero, now + -ago), now), this)));
     }
 
     public void OnCursorKept(NodeLife owner, ulong version, NodeLife keeper)

@@ -33,6 +33,9 @@ internal sealed class ServiceNode(string name, string logs)
 
     public List<string> Gaps { get; } = [];
 
+    /// <summary>The messages that it has handled for its group.</summary>
+    public List<(Number Number, bool IsMarked)> AsMember { get; } = [];
+
     public Hearing Named { get; } = new();
 
     public Hearing Plain { get; } = new();
@@ -105,8 +108,11 @@ internal sealed class ServiceNode(string name, string logs)
             case "accepted":
                 Accepted.Add(Number.Parse(text));
                 break;
-            case "named" or "marked":
-                Named.Add(Number.Parse(text), isMarked: kind == "marked");
+            case "named" or "named-marked":
+                Named.Add(Number.Parse(text), isMarked: kind != "named");
+                break;
+            case "member" or "member-marked":
+                AsMember.Add((Number.Parse(text), IsMarked: kind != "member"));
                 break;
             case "plain" or "pubsub":
                 (kind == "plain" ? Plain : PubSub).Add(Number.Parse(text), isMarked: false);

@@ -22,6 +22,9 @@ internal sealed class ServiceProgram(ActorSystem system, HyperTokenTopics topics
     /// <summary>The setting that adds a plain subscription and Akka's DistributedPubSub, for comparison.</summary>
     public const string Compares = "service.compares";
 
+    /// <summary>The setting that makes the node a member of a group, in place of its named subscription.</summary>
+    public const string InGroup = "service.in-group";
+
     private const string Topic = "numbers";
 
     public static async Task<int> RunAsync(string node, int life, Config settings)
@@ -49,7 +52,9 @@ internal sealed class ServiceProgram(ActorSystem system, HyperTokenTopics topics
         }
 
         Cluster.Get(system).Subscribe(NewSubscriber("cluster"), ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.MemberDowned));
-        await topics.SubscribeNamedAsync(Topic, "reporter", NewSubscriber("named"));
+        await (system.Settings.Config.GetBoolean(InGroup)
+            ? topics.SubscribeGroupAsync(Topic, "reporters", NewSubscriber("member"))
+            : topics.SubscribeNamedAsync(Topic, "reporter", NewSubscriber("named")));
         Cluster.Get(system).RegisterOnMemberUp(() => reports.WriteLine("ready"));
     }
 
@@ -97,7 +102,7 @@ internal sealed class ServiceProgram(ActorSystem system, HyperTokenTopics topics
             Receive<Confirmable>(number =>
             {
                 // The line is in the pipe before the confirmation, so the spec reads it even if this process is killed.
-                reports.WriteLine($"{(number.MayBeRepeated ? "marked" : kind)}\t{number.Message}");
+                reports.WriteLine($"{kind}{(number.MayBeRepeated ? "-marked" : "")}\t{number.Message}");
                 number.Confirm();
             });
             Receive<string>(number => reports.WriteLine($"{kind}\t{number}"));

@@ -4,15 +4,16 @@ using Xunit.Sdk;
 
 namespace HyperToken.MultiNode.Service;
 
-/// <summary>Operates a service of three nodes from outside. Unlike a <see cref="MultiNodeSpec"/>, it outlives their processes and can start new ones.</summary>
+/// <summary>Operates a service of several nodes from outside. Unlike a <see cref="MultiNodeSpec"/>, it outlives their processes and can start new ones.</summary>
 /// <param name="logs">The folder for the logs of the nodes.</param>
 /// <param name="output">Gets the spec's figures.</param>
-internal abstract class ServiceSpec(string logs, TextWriter output)
+/// <param name="nodes">The number of nodes, up to five.</param>
+internal abstract class ServiceSpec(string logs, TextWriter output, int nodes = 3)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(20);
 
-    protected IReadOnlyList<ServiceNode> Nodes { get; } = [new("first", logs), new("second", logs), new("third", logs)];
+    protected IReadOnlyList<ServiceNode> Nodes { get; } = [.. ((string[])["first", "second", "third", "fourth", "fifth"]).Take(nodes).Select(name => new ServiceNode(name, logs))];
 
     public async Task<SpecResult> RunAsync()
     {
@@ -83,6 +84,6 @@ internal abstract class ServiceSpec(string logs, TextWriter output)
 
     protected void Print(string line) => output.WriteLine($"{GetType().Name}: {line}");
 
-    /// <summary>Lists a figure of the first, the second and the third node.</summary>
+    /// <summary>Lists a figure of each node.</summary>
     protected string PerNode(Func<ServiceNode, int> figure) => string.Join('/', Nodes.Select(figure));
 }

@@ -7,7 +7,7 @@ using HyperToken.Topics;
 
 namespace HyperToken.Tests.Topics;
 
-public sealed class HyperTokenTopicsTests : LiveTestKit
+public sealed class HyperTokenTopicsTests : TopicsTestKit
 {
     [Fact]
     public async Task Subscribers_on_every_node_should_get_the_object_once_and_see_who_sent_it()
@@ -80,6 +80,15 @@ public sealed class HyperTokenTopicsTests : LiveTestKit
         Assert.Equal(Enumerable.Range(0, 100).Select(i => 2 * i), heard.Where(i => i % 2 == 0));
         Assert.Equal(Enumerable.Range(0, 100).Select(i => (2 * i) + 1), heard.Where(i => i % 2 == 1));
         late.ExpectNoMsg(TimeSpan.Zero);
+    }
+
+    [Fact]
+    public async Task A_late_subscription_that_is_awaited_should_have_the_recent_objects_by_then()
+    {
+        var topics = Assert.Single(await StartTopicsAsync(1));
+        await topics.PublishAcknowledgedAsync("topic", "earlier", Patience);
+        await topics.SubscribeAsync("topic", TestActor, withRecent: true);
+        ExpectMsg("earlier");
     }
 
     [Fact]
@@ -180,9 +189,6 @@ public sealed class HyperTokenTopicsTests : LiveTestKit
         await peers[0].BroadcastAsync("text", "next"u8.ToArray());
         Assert.Equal("text", application.FishForMessage<MessageReceived>(_ => true).Body.Type);
     }
-
-    private async Task<HyperTokenTopics[]> StartTopicsAsync(int nodes) =>
-        await Task.WhenAll((await StartNetworkAsync(nodes)).Select(HyperTokenTopics.StartAsync));
 
     private sealed class Speaker : ReceiveActor
     {

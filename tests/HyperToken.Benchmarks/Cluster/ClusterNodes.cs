@@ -6,39 +6,47 @@ using Membership = Akka.Cluster.Cluster;
 
 namespace HyperToken.Benchmarks.Cluster;
 
-/// <summary>The nodes of one cluster. Each has a subscriber to a topic of DistributedPubSub, and one to a topic of HyperToken.</summary>
-internal sealed class ClusterNodes : IAsyncDisposable
+/// <summary>The nodes of one cluster. Each subscription exists twice: to DistributedPubSub, and to HyperToken.</summary>
+internal sealed class ClusterNodes(ClusterOptions options) : IAsyncDisposable
 {
-    private const string Topic = "talk";
+    private const int SubscribersOfEach = 3;
+
+    private readonly string[] _topics = [.. Enumerable.Range(0, options.Topics).Select(number => $"talk.{number}")];
     private readonly List<(ActorSystem System, IActorRef Mediator, ClusterPeer Peer)> _nodes = [];
 
     /// <summary>How many.</summary>
     public int Count => _nodes.Count;
 
+    /// <summary>The nodes that hear each message: all if there is one topic.</summary>
+    public int Hearers => _topics.Length == 1 ? Count : Math.Min(Count, SubscribersOfEach);
+
     /// <summary>How many bytes the first node has given to its connections.</summary>
     public long SentByFirst => SentBytes.Of(_nodes[0].System);
 
-    public static async Task<ClusterNodes> StartAsync(int count, bool isDirect, DeliveryCount deliveries)
+    public static async Task<ClusterNodes> StartAsync(int count, ClusterOptions options, DeliveryCount deliveries)
     {
-        var nodes = new ClusterNodes();
-        var first = await StartNodeAsync(seed: null, isDirect, deliveries);
+        var nodes = new ClusterNodes(options);
+        var first = await StartNodeAsync(seed: null, options);
         nodes._nodes.Add(first);
-        nodes._nodes.AddRange(await Task.WhenAll(Enumerable.Range(1, count - 1).Select(_ => StartNodeAsync(Membership.Get(first.System).SelfAddress, isDirect, deliveries))));
+        nodes._nodes.AddRange(await Task.WhenAll(Enumerable.Range(1, count - 1).Select(_ => StartNodeAsync(Membership.Get(first.System).SelfAddress, options))));
+        await nodes.SubscribeAsync(deliveries);
         return nodes;
     }
 
-    public Task PublishAsync(bool isHyperToken, int node, object message)
+    public Task PublishAsync(bool isHyperToken, int node, int number, object message)
     {
+        // A prime step, so that each publisher comes to all topics.
+        var topic = _topics[(int)(number * 7919L / 3 % _topics.Length)];
         if (isHyperToken)
-            return _nodes[node].Peer.Topics.PublishAsync(Topic, message);
+            return _nodes[node].Peer.Topics.PublishAsync(topic, message);
 
-        _nodes[node].Mediator.Tell(new Publish(Topic, message));
+        _nodes[node].Mediator.Tell(new Publish(topic, message));
         return Task.CompletedTask;
     }
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_nodes.Select(node => node.System.Terminate()));
 
-    private static async Task<(ActorSystem System, IActorRef Mediator, ClusterPeer Peer)> StartNodeAsync(Address? seed, bool isDirect, DeliveryCount deliveries)
+    private static async Task<(ActorSystem System, IActorRef Mediator, ClusterPeer Peer)> StartNodeAsync(Address? seed, ClusterOptions options)
     {
         var system = ActorSystem.Create("cluster", $$"""
             akka {
@@ -52,7 +60,8 @@ internal sealed class ClusterNodes : IAsyncDisposable
                 adapters.counted = "{{typeof(SentBytes).FullName}},HyperToken.Benchmarks"
               }
             }
-            hypertoken.link.cluster-port = {{(isDirect ? "0" : "off")}}
+            hypertoken.link.cluster-port = {{(options.IsDirect ? "0" : "off")}}
+            hypertoken.topics.selective = [{{(options.Topics > 1 ? "\"talk.*\"" : "")}}]
             hypertoken.hyperion.types = ["{{typeof(Payload.HyperionOrder).AssemblyQualifiedName}}"]
             """);
         if (system.Serialization.FindSerializerForType(typeof(Payload.HyperionOrder)) is NewtonSoftJsonSerializer)
@@ -60,11 +69,25 @@ internal sealed class ClusterNodes : IAsyncDisposable
 
         var membership = Membership.Get(system);
         await membership.JoinAsync(seed ?? membership.SelfAddress);
-        var mediator = DistributedPubSub.Get(system).Mediator;
-        var peer = await ClusterPeer.StartAsync(system);
-        await mediator.Ask<SubscribeAck>(new Subscribe(Topic, system.ActorOf(Props.Create(() => new Subscriber(deliveries)))));
-        await peer.Topics.SubscribeAsync(Topic, system.ActorOf(Props.Create(() => new Subscriber(deliveries))));
-        return (system, mediator, peer);
+        return (system, DistributedPubSub.Get(system).Mediator, await ClusterPeer.StartAsync(system));
+    }
+
+    /// <summary>Subscribes nodes at random, and waits until DistributedPubSub has told every node of all of them.</summary>
+    private async Task SubscribeAsync(DeliveryCount deliveries)
+    {
+        var random = new Random(1);
+        var topicsOf = _topics.SelectMany(topic => Enumerable.Range(0, Count).OrderBy(_ => random.Next()).Take(Hearers), (topic, node) => (topic, node)).ToLookup(each => each.node, each => each.topic);
+        await Task.WhenAll(_nodes.Select(async (node, index) =>
+        {
+            var (theirs, ours) = (node.System.ActorOf(Props.Create(() => new Subscriber(deliveries))), node.System.ActorOf(Props.Create(() => new Subscriber(deliveries))));
+            await Task.WhenAll(topicsOf[index].SelectMany(topic => (Task[])[node.Mediator.Ask(new Subscribe(topic, theirs)), node.Peer.Topics.SubscribeAsync(topic, ours)]));
+            await node.Mediator.Ask(new Subscribe($"last-{index}", theirs));
+        }));
+        foreach (var node in _nodes)
+        {
+            while ((await node.Mediator.Ask<CurrentTopics>(GetTopics.Instance)).Topics.Count < _topics.Length + Count)
+                await Task.Delay(TimeSpan.FromSeconds(1));
+        }
     }
 
     private sealed class Subscriber : ReceiveActor

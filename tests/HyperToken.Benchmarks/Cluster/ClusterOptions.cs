@@ -5,7 +5,7 @@ namespace HyperToken.Benchmarks.Cluster;
 /// <summary>What the verb <c>cluster</c> was asked for.</summary>
 internal sealed record ClusterOptions
 {
-    public const string Usage = "cluster [--nodes 5,20,50] [--deliveries 100000] [--in-flight 64,1024] [--bytes 256] [--rounds 3] [--messages bytes|records] [--links remote|direct]";
+    public const string Usage = "cluster [--nodes 5,20,50] [--deliveries 100000] [--in-flight 64,1024] [--bytes 256] [--rounds 3] [--messages bytes|records] [--links remote|direct] [--topics 1]";
 
     /// <summary>The sizes of the clusters.</summary>
     public IReadOnlyList<int> Nodes { get; private init; } = [5, 20, 50];
@@ -25,6 +25,9 @@ internal sealed record ClusterOptions
     /// <summary>Whether HyperToken's links are connections of their own, instead of Akka.Remote.</summary>
     public bool IsDirect { get; private init; }
 
+    /// <summary>The number of topics. If there are several, they are selective, and each has three subscribers.</summary>
+    public int Topics { get; private init; } = 1;
+
     /// <summary>Rounds, each with every measurement once.</summary>
     public int Rounds { get; private init; } = 3;
 
@@ -43,6 +46,7 @@ internal sealed record ClusterOptions
             ("--in-flight", _) when numbers.TrueForAll(number => number is >= 1 and <= 100_000) => options with { InFlight = numbers },
             ("--deliveries", [>= 1 and <= 100_000_000]) => options with { Deliveries = numbers[0] },
             ("--bytes", [>= 4 and <= 1_000_000]) => options with { Bytes = numbers[0] },
+            ("--topics", [>= 1 and <= 100_000]) => options with { Topics = numbers[0] },
             ("--rounds", [>= 1 and <= 100]) => options with { Rounds = numbers[0] },
             ("--messages", _) when value is "bytes" or "records" => options with { Records = value == "records" },
             ("--links", _) when value is "remote" or "direct" => options with { IsDirect = value == "direct" },

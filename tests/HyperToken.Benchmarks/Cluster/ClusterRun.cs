@@ -41,11 +41,11 @@ internal static class ClusterRun
         foreach (var size in options.Nodes)
         {
             var count = new DeliveryCount();
-            await using var nodes = await ClusterNodes.StartAsync(size, options.IsDirect, count);
+            await using var nodes = await ClusterNodes.StartAsync(size, options, count);
             foreach (var isHyperToken in (bool[])[false, true])
                 await GreetAsync(nodes, count, isHyperToken);
 
-            var loads = LoadsOf(options, size).ToList();
+            var loads = LoadsOf(options, nodes).ToList();
             for (var (began, i) = (Environment.CpuUsage.TotalTime, 0); Environment.CpuUsage.TotalTime - began < WarmUp; i++)
                 await CompareAsync(nodes, count, loads[i % loads.Count], rounds: 0);
 
@@ -57,11 +57,11 @@ internal static class ClusterRun
         }
     }
 
-    private static IEnumerable<Load> LoadsOf(ClusterOptions options, int size)
+    private static IEnumerable<Load> LoadsOf(ClusterOptions options, ClusterNodes nodes)
     {
         Payload[] payloads = options.Records ? [Payload.Json, Payload.Hyperion] : [Payload.Bytes(options.Bytes)];
         return payloads.SelectMany(payload => options.InFlight
-            .SelectMany(_ => (int[])[1, size], (inFlight, publishers) => new Load(publishers, inFlight, Math.Max(SingleMessages, options.Deliveries / size), payload))
+            .SelectMany(_ => (int[])[1, nodes.Count], (inFlight, publishers) => new Load(publishers, inFlight, Math.Max(SingleMessages, options.Deliveries / nodes.Hearers), payload))
             .Append(new Load(Publishers: 1, InFlight: 1, SingleMessages, payload)));
     }
 
@@ -90,7 +90,7 @@ internal static class ClusterRun
             isMain);
     }
 
-    /// <summary>Every node says hello until all hear it: subscriptions to DistributedPubSub take some seconds to spread.</summary>
+    /// <summary>Every node says hello until all its subscribers hear it: a peer may still be joining.</summary>
     private static async Task GreetAsync(ClusterNodes nodes, DeliveryCount count, bool isHyperToken)
     {
         for (var node = 0; node < nodes.Count; node++)
@@ -98,8 +98,8 @@ internal static class ClusterRun
             var isHeard = false;
             while (!isHeard)
             {
-                count.Begin(messages: 1, nodes.Count, inFlight: 1);
-                await nodes.PublishAsync(isHyperToken, node, Payload.Bytes(4).Create(0));
+                count.Begin(messages: 1, nodes.Hearers, inFlight: 1);
+                await nodes.PublishAsync(isHyperToken, node, number: 0, Payload.Bytes(4).Create(0));
                 isHeard = await count.AllAsync(TimeSpan.FromSeconds(1));
             }
         }
@@ -107,7 +107,7 @@ internal static class ClusterRun
 
     private static async Task<Figures> PublishAsync(ClusterNodes nodes, DeliveryCount count, bool isHyperToken, Load load)
     {
-        count.Begin(load.Messages, nodes.Count, load.InFlight);
+        count.Begin(load.Messages, nodes.Hearers, load.InFlight);
         var (allocated, paused) = (GC.GetTotalAllocatedBytes(), GC.GetTotalPauseDuration());
         var (began, processor, sent) = (Stopwatch.GetTimestamp(), Environment.CpuUsage.TotalTime, nodes.SentByFirst);
         for (var number = 0; number < load.Messages; number++)
@@ -115,14 +115,14 @@ internal static class ClusterRun
             if (!await count.RoomAsync(Patience))
                 throw new TimeoutException("Some messages were lost.");
 
-            _ = nodes.PublishAsync(isHyperToken, number % load.Publishers, load.Payload.Create(number));
+            _ = nodes.PublishAsync(isHyperToken, number % load.Publishers, number, load.Payload.Create(number));
         }
 
         if (!await count.AllAsync(Patience))
             throw new TimeoutException("Some messages were lost.");
 
         var time = Stopwatch.GetElapsedTime(began);
-        double deliveries = (long)load.Messages * nodes.Count;
+        double deliveries = (long)load.Messages * nodes.Hearers;
         return new Figures(
             deliveries / time.TotalSeconds,
             (Environment.CpuUsage.TotalTime - processor).TotalMicroseconds / deliveries,

@@ -76,7 +76,7 @@ internal sealed class Subscribers
     /// <summary>Tells the peer's companions what the application has broadcast.</summary>
     public void TellOwn(string type, ReadOnlyMemory<byte> payload)
     {
-        if (type is RelayComponent.MessageType or StatusQuestion.MessageType or ClaimConflict.MessageType)
+        if (type is TopicMessage.MessageType or RelayComponent.MessageType or StatusQuestion.MessageType or ClaimConflict.MessageType)
             return;
 
         foreach (var (actor, subscriber) in _all)

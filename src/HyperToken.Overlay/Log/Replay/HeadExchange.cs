@@ -46,18 +46,6 @@ internal sealed class HeadExchange(LogContext context, StreamCatalog catalog, Lo
         requests.Answer(from, request, new LogMessage { Heads = list });
     }
 
-    private static Contact? ReadContact(ByteString bytes)
-    {
-        try
-        {
-            return ContactCodec.TryRead(ContactRecord.Parser.ParseFrom(bytes), out var contact) ? contact : null;
-        }
-        catch (InvalidProtocolBufferException)
-        {
-            return null;
-        }
-    }
-
     private void Ask(LogPeer peer, int pagesLeft)
     {
         peer.SurveyAt = Instant.Never;
@@ -81,7 +69,7 @@ internal sealed class HeadExchange(LogContext context, StreamCatalog catalog, Lo
         SetHasFile(from, list.HasFile);
         foreach (var head in list.Heads)
             Learn(head);
-        foreach (var contact in list.Files.Select(ReadContact).OfType<Contact>())
+        foreach (var contact in list.Files.Select(ContactCodec.Read).OfType<Contact>())
             partners.OnReferral(contact);
         if (list.HasTwin)
             WarnOfTwin();

@@ -45,7 +45,10 @@ internal sealed record StreamHead(
 /// <summary>Names a subscription of this node. The topic of a peer's handler is empty.</summary>
 internal readonly record struct SubscriptionKey(string Topic, string Name)
 {
-    public override string ToString() => Topic.Length == 0 ? $"'{Name}'" : $"'{Name}' of topic '{Topic}'";
+    /// <summary>Whether it belongs to a group, and runs on one node after the other.</summary>
+    public bool IsGroup { get; init; }
+
+    public override string ToString() => $"{(IsGroup ? "group " : "")}'{Name}'{(Topic.Length == 0 ? "" : $" of topic '{Topic}'")}";
 }
 
 /// <summary>The number of a message in its stream, and a time at which it had been published.</summary>

@@ -6,6 +6,7 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Log;
 
 /// <summary>Saves and finds this node's cursors, in its file and with other members of its cluster, and keeps theirs in return.</summary>
+/// <remarks>Any node may run a group next, so a group's cursor goes to all partners. They include the directory and the files, which every log asks.</remarks>
 internal sealed class CursorKeepers(LogContext context, LogFile? file, LogPartners partners, LogRequests requests)
 {
     private const int Copies = 3;
@@ -23,15 +24,15 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, LogPartne
 
     public bool KeepsAny => _kept.Count > 0;
 
-    /// <summary>The members that get the next save.</summary>
-    public IEnumerable<LogPeer> Current => Members.Where(peer => !peer.IsSilent).Take(Copies);
-
     private IEnumerable<LogPeer> Members => partners.All.Where(peer => peer is { Node: not null, IsLinked: true });
+
+    /// <summary>Returns the peers that get the next save of a cursor.</summary>
+    public IEnumerable<LogPeer> CurrentOf(CursorName name) => KeepersOf(name).Where(peer => !peer.IsSilent).Take(name.IsGroup ? int.MaxValue : Copies);
 
     /// <summary>Goes on with the search for a cursor. Returns true when it has ended, with or without one.</summary>
     public bool Search(CursorSearch search)
     {
-        foreach (var peer in Members.Where(search.Asked.Add))
+        foreach (var peer in KeepersOf(search.Name).Where(search.Asked.Add))
         {
             requests.Ask(peer, new LogMessage { FindCursor = search.Name }, answer =>
             {
@@ -45,7 +46,7 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, LogPartne
 
         // A new cursor would skip what the old one had not reached, so it takes more patience to conclude that there is none.
         search.Since = Instant.Min(search.Since, context.Now);
-        return (!partners.LacksMembers && Members.All(search.Answered.Contains))
+        return (!partners.LacksMembers && KeepersOf(search.Name).All(search.Answered.Contains))
             || (search.Best is not null && context.Now - search.Since >= LogRequests.Timeout)
             || (search.Answered.Count > 0 && context.Now - search.Since >= context.Settings.GapTimeout);
     }
@@ -54,18 +55,18 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, LogPartne
     public void Save(Cursor cursor, Action<bool> report)
     {
         Keep(cursor, context.Self.Id);
-        var keepers = Current.ToArray();
+        var keepers = CurrentOf(cursor.Name).ToArray();
         var (open, isSaved) = (keepers.Length + 1, false);
         foreach (var keeper in keepers)
             requests.Ask(keeper, new LogMessage { KeepCursor = cursor }, answer => Count(answer?.Kept is not null));
 
         if (file is null)
         {
-            Count(!partners.LacksMembers && !Members.Any());
+            Count(!partners.LacksMembers && !KeepersOf(cursor.Name).Any());
             return;
         }
 
-        file.Save(KeyOf(cursor.Name), cursor.ToByteArray());
+        file.Save(FileKeyOf(cursor.Name), cursor.ToByteArray());
         file.AfterCommit(failure => Count(failure is null));
 
         void Count(bool hasIt)
@@ -79,17 +80,31 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, LogPartne
     /// <summary>Answers a member that saves or seeks a cursor.</summary>
     public void OnRequest(LogPeer from, LogMessage request)
     {
-        if (from.Node is null)
+        var name = request.KeepCursor?.Name ?? request.FindCursor;
+        if (from.Node is null && !(name.IsGroup && context.IsPrivate))
         {
             context.Counters.Refused++;
             return;
         }
 
-        if (request.KeepCursor is { } cursor)
-            Keep(cursor, from.Contact.Id);
+        if (request.KeepCursor is not { } cursor)
+        {
+            var search = new CursorSearch(name);
+            search.Offer(_kept.GetValueOrDefault(name)?.Cursor);
+            if (!name.IsGroup || TryOfferLocal(search))
+                Answer(search.Best);
+        }
+        else if (Keep(cursor, from.Contact.Id) && name.IsGroup && file is not null)
+        {
+            file.Save(FileKeyOf(name), cursor.ToByteArray());
+            file.AfterCommit(_ => Answer(found: null));
+        }
+        else
+        {
+            Answer(found: null);
+        }
 
-        var found = request.FindCursor is { } name ? _kept.GetValueOrDefault(name)?.Cursor : null;
-        requests.Answer(from, request, new LogMessage { Kept = new KeptCursor { Cursor = found } });
+        void Answer(Cursor? found) => requests.Answer(from, request, new LogMessage { Kept = new KeptCursor { Cursor = found } });
     }
 
     /// <summary>
@@ -109,8 +124,15 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, LogPartne
         }
     }
 
-    /// <summary>A file belongs to one node, so its cursors hold even if the node's name has changed.</summary>
-    private static SubscriptionKey KeyOf(CursorName name) => new(name.Topic, name.Name);
+    private static SubscriptionKey KeyOf(CursorName name) => new(name.Topic, name.Name) { IsGroup = name.IsGroup };
+
+    /// <summary>
+    /// A file belongs to one node, so its cursors hold even if the node's name has changed. A line break before a group's name keeps
+    /// it apart from a subscription of the same name.
+    /// </summary>
+    private static SubscriptionKey FileKeyOf(CursorName name) => new(name.Topic, name.IsGroup ? $"\n{name.Name}" : name.Name);
+
+    private IEnumerable<LogPeer> KeepersOf(CursorName name) => name.IsGroup ? partners.All.Where(peer => peer.IsLinked) : Members;
 
     private bool IsOrphan(Kept kept) =>
         kept.From == context.Self.Id ? context.Now - kept.At > IdleAfter : partners.Find(kept.From) is not { IsSilent: false };
@@ -120,7 +142,7 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, LogPartne
         search.Offer(_kept.GetValueOrDefault(search.Name)?.Cursor);
         if (file is null || search.Since != Instant.Never)
             return true;
-        if (!file.TryReadCursor(KeyOf(search.Name), out var bytes))
+        if (!file.TryReadCursor(FileKeyOf(search.Name), out var bytes))
             return false;
 
         try
@@ -137,11 +159,12 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, LogPartne
         return true;
     }
 
-    private void Keep(Cursor cursor, PeerId from)
+    /// <summary>Returns false if a newer one is here.</summary>
+    private bool Keep(Cursor cursor, PeerId from)
     {
         var key = cursor.Name;
         if (_kept.TryGetValue(key, out var old) && old.Cursor.Version >= cursor.Version)
-            return;
+            return false;
 
         _kept[key] = new Kept(cursor, cursor.CalculateSize(), from, context.Now);
         _bytes += _kept[key].Bytes - (old?.Bytes ?? 0);
@@ -153,6 +176,8 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, LogPartne
             context.Counters.Dropped++;
             context.Output.Warn(nameof(MaxCursors), $"This node keeps too many cursors, and drops that of subscription {KeyOf(oldest)} on {oldest.Node}.");
         }
+
+        return true;
     }
 
     private sealed record Kept(Cursor Cursor, int Bytes, PeerId From, Instant At)

@@ -72,7 +72,7 @@ internal sealed class CursorWriter(LogContext context, CursorKeepers keepers, Cu
         }
 
         cursor.Gaps.Add(gaps.All.Select(gap => gap.ToSaved()));
-        LogPeer[] current = [.. keepers.Current];
+        LogPeer[] current = [.. keepers.CurrentOf(found.Name)];
         if (_saved is { } saved && saved.Cursor.Streams.Equals(cursor.Streams) && saved.Cursor.Gaps.Equals(cursor.Gaps) && saved.Keepers.SequenceEqual(current))
             return;
 

@@ -13,7 +13,8 @@ internal sealed class NamedSubscription(
     /// <summary>The part of it in which the subscriber may still confirm.</summary>
     public static readonly TimeSpan DrainLimit = TimeSpan.FromSeconds(3);
 
-    private readonly CursorSearch _search = new(new CursorName { Node = context.Settings.NodeName, Topic = key.Topic, Name = key.Name });
+    private readonly CursorSearch _search =
+        new(new CursorName { Node = key.IsGroup ? "" : context.Settings.NodeName, Topic = key.Topic, Name = key.Name, IsGroup = key.IsGroup });
     private readonly DeliveryWindow _window = new(context);
     private CursorWriter? _cursor;
     private (LogEntry Entry, EnvelopeBody[]? Messages)? _opened;
@@ -113,7 +114,7 @@ internal sealed class NamedSubscription(
             : _cursor is null ? SubscriptionState.Starting
             : _cursor.HasFailed ? SubscriptionState.CursorNotSaved
             : SubscriptionState.Running;
-        return new SubscriptionReport(key.Topic, key.Name, state, (long)behind, context.Now - oldest, _window.Unconfirmed.Count(), _gaps);
+        return new SubscriptionReport(key.Topic, key.IsGroup ? $"{key.Name} (group)" : key.Name, state, (long)behind, context.Now - oldest, _window.Unconfirmed.Count(), _gaps);
     }
 
     private void Begin()

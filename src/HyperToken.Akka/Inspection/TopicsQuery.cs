@@ -1,0 +1,52 @@
+using HyperToken.Overlay.Topics;
+using HyperToken.Topics;
+
+namespace HyperToken.Inspection;
+
+/// <summary>Shows who subscribes to the topics of a network.</summary>
+internal sealed class TopicsQuery(HyperTokenPeer peer) : IInspectionQuery
+{
+    private const int MaxRows = 1000;
+
+    public string Name => "topics";
+
+    public string Argument => "[TOPIC]";
+
+    public string Does => "who subscribes to a topic or to any, on all nodes";
+
+    public bool AsksOthers => true;
+
+    public async Task<object> AnswerAsync(string argument, CancellationToken stop)
+    {
+        if (!PeerTopics.IsPrivate(peer.Contact, peer.Settings))
+            throw new InspectionException("This network has no topics: they need a cluster, hypertoken.network-secret or hypertoken.allowed-peers.");
+        if ((await peer.InspectAsync().ConfigureAwait(false)).EstimatedPeers > SessionTable.MaxNodes)
+            throw new InspectionException($"Nodes share their subscriptions only in networks of up to {SessionTable.MaxNodes} peers. 'hypertoken status' shows a sample.");
+
+        var host = await peer.Memory.Topics.StartAsync().ConfigureAwait(false);
+        var listeners = await host.ListAsync(new TopicActor.ListListeners(argument.Length > 0 ? argument : null)).ConfigureAwait(false);
+        return new TopicsView(peer.Id.ToString(), [.. listeners.Take(MaxRows).Select(ListenerView.Of)], Math.Max(0, listeners.Length - MaxRows));
+    }
+}
+
+/// <summary>The answer to <c>topics</c>.</summary>
+/// <param name="Id">The peer that answers.</param>
+/// <param name="Subscribers">The subscribers, by topic and node.</param>
+/// <param name="More">The number of rows that are left out.</param>
+internal sealed record TopicsView(string Id, IReadOnlyList<ListenerView> Subscribers, int More);
+
+/// <summary>Shows the actors of one node that listen in the same way.</summary>
+/// <param name="Topic">The topic, the pattern, or the name under which they have registered.</param>
+/// <param name="Kind">One of <c>topic</c>, <c>pattern</c>, <c>named</c>, <c>group</c> and <c>actor</c>.</param>
+/// <param name="Name">The name of their subscription or group, or null.</param>
+/// <param name="Node">Their node.</param>
+/// <param name="Actors">Their number.</param>
+internal sealed record ListenerView(string Topic, string Kind, string? Name, string Node, int Actors)
+{
+    public static ListenerView Of(ListenerInfo listener)
+    {
+        var (kind, topic, label, _) = listener.Registration;
+        return new ListenerView(
+            topic, kind is RegistrationKind.Member or RegistrationKind.Queue ? "group" : Words.Of(kind), label.Length > 0 ? label : null, listener.Node, listener.Count);
+    }
+}

@@ -1,0 +1,135 @@
+using Akka.Actor;
+using HyperToken.Metrics;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Topics;
+using HyperToken.Publishing;
+
+namespace HyperToken.Topics;
+
+/// <content>Objects and questions for the subscribers of a topic.</content>
+public sealed partial class HyperTokenTopics
+{
+    private static readonly TimeSpan AskLimit = TimeSpan.FromSeconds(5);
+
+    /// <summary>Publishes an object. The task ends when it is on its way, and in this node's log file if there is one; it waits while most links are full.</summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="message">The object.</param>
+    /// <param name="sender">The sender that subscribers see; by default the actor that calls this, as with <c>Tell</c>.</param>
+    /// <exception cref="PeerBusyException">The object was not published: see <see cref="HyperTokenPeer.BroadcastAsync(string, ReadOnlyMemory{byte})"/>.</exception>
+    /// <exception cref="PeerUnavailableException">The peer has stopped, as it does when the node shuts down.</exception>
+    /// <exception cref="Storage.LogFileException">The object was sent, but the log file cannot be written.</exception>
+    /// <exception cref="ArgumentException">The object is longer than <c>hypertoken.broadcast.max-payload</c>.</exception>
+    public Task PublishAsync(string topic, object message, IActorRef? sender = null)
+    {
+        sender ??= ActorCell.GetCurrentSelfOrNoSender();
+        return IsSelective(topic)
+            ? RouteAsync(Route.Topic, topic, message, sender)
+            : BroadcastAsync(topic, message, sender, static payload => new PlainPublication(TopicMessage.MessageType, payload));
+    }
+
+    /// <summary>Publishes an object, and counts the nodes that have it. It goes to all nodes, even if its topic is selective.</summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="message">The object.</param>
+    /// <param name="limit">How long to wait for the nodes: more than zero, and less than <c>hypertoken.ask-timeout</c>.</param>
+    /// <param name="sender">The sender that subscribers see; by default the actor that calls this, as with <c>Tell</c>.</param>
+    /// <returns>How many other nodes are known to have the object, and whether all have reported.</returns>
+    /// <exception cref="PeerBusyException">The object was not published: see <see cref="HyperTokenPeer.BroadcastAsync(string, ReadOnlyMemory{byte})"/>.</exception>
+    public Task<ReachKnown> PublishAcknowledgedAsync(string topic, object message, TimeSpan limit, IActorRef? sender = null) =>
+        BroadcastAsync(topic, message, sender ?? ActorCell.GetCurrentSelfOrNoSender(), payload => new AcknowledgedPublication(TopicMessage.MessageType, payload, Peer.CheckReachLimit(limit)));
+
+    /// <summary>Publishes an object. The task ends when enough nodes have it in their log files.</summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="message">The object.</param>
+    /// <param name="copies">The number of files, 1 to 8. This node's own counts.</param>
+    /// <param name="limit">How long to wait for them, at most an hour.</param>
+    /// <inheritdoc cref="HyperTokenPeer.BroadcastStoredAsync" path="/exception"/>
+    public Task PublishStoredAsync(string topic, object message, int copies, TimeSpan limit) => BroadcastAsync(
+        topic, message, ActorCell.GetCurrentSelfOrNoSender(), payload => new PlainPublication(TopicMessage.MessageType, payload) { OnDisk = HyperTokenPeer.CheckCopies(copies, limit) });
+
+    /// <summary>Publishes a question, and waits up to 5 seconds for the first answer.</summary>
+    /// <inheritdoc cref="AskAsync{T}(string, object, TimeSpan)"/>
+    public Task<T> AskAsync<T>(string topic, object question) => AskAsync<T>(topic, question, AskLimit);
+
+    /// <summary>Publishes a question, and returns the first answer. Subscribers answer with <c>Sender.Tell</c>, so Akka.Remote has to connect their nodes.</summary>
+    /// <typeparam name="T">The type of the answer. Others are ignored.</typeparam>
+    /// <param name="topic">The topic.</param>
+    /// <param name="question">The object that subscribers receive.</param>
+    /// <param name="limit">How long to wait, at most an hour.</param>
+    /// <exception cref="AskTimeoutException">Nobody has answered in time.</exception>
+    public async Task<T> AskAsync<T>(string topic, object question, TimeSpan limit)
+    {
+        var answers = await PublishQuestionAsync<T>(topic, question, limit).ConfigureAwait(false);
+        await Task.WhenAny(answers.First, answers.All).ConfigureAwait(false);
+        return answers.First.IsCompleted
+            ? await answers.First.ConfigureAwait(false)
+            : throw new AskTimeoutException(
+                $"No subscriber of '{topic}' has answered with a {typeof(T).Name} within {limit.TotalSeconds} s.{(answers.Other is { } other ? $" One has answered {other}." : "")}");
+    }
+
+    /// <summary>Publishes a question, and returns all answers that arrive within a time, in that order. There may be none.</summary>
+    /// <inheritdoc cref="AskAsync{T}(string, object, TimeSpan)" path="/*[self::param or self::typeparam]"/>
+    public async Task<IReadOnlyList<T>> AskAllAsync<T>(string topic, object question, TimeSpan limit) =>
+        await (await PublishQuestionAsync<T>(topic, question, limit).ConfigureAwait(false)).All.ConfigureAwait(false);
+
+    /// <summary>Sends an object only to the nodes that listen. The task ends with their number.</summary>
+    internal Task<int> RouteAsync(Route route, string name, object message, IActorRef? sender)
+    {
+        if (route == Route.Topic && _host.Router.HasOverflowed)
+            return PublishToAllAsync();
+
+        using var span = MessageTraces.StartPublish(name, Peer.Id);
+        return QueueAsync(new RoutedPublication(route, name, message, sender, _host.Writer.Write(name, message, sender, isSelective: true)));
+
+        async Task<int> PublishToAllAsync()
+        {
+            await PublishAsync(name, message, sender ?? ActorRefs.Nobody).ConfigureAwait(false);
+            return SessionTable.MaxNodes;
+        }
+    }
+
+    private bool IsSelective(string topic)
+    {
+        var patterns = Peer.Settings.SelectiveTopics;
+        for (var i = 0; i < patterns.Count; i++)
+        {
+            if (TopicPattern.Matches(patterns[i], topic))
+                return !_host.Router.HasOverflowed;
+        }
+
+        return false;
+    }
+
+    /// <summary>The subscribers of a selective topic still get the object through their sessions, in order with the others.</summary>
+    private Task<TResult> BroadcastAsync<TResult>(string topic, object message, IActorRef? sender, Func<byte[], Publication<TResult>> publicationOf)
+    {
+        using var span = MessageTraces.StartPublish(topic, Peer.Id);
+        var isSelective = IsSelective(topic);
+        var broadcast = publicationOf(_host.Writer.Write(topic, message, sender, isSelective));
+        (broadcast.IsPatient, broadcast.Echo) = (isSelective, isSelective ? null : (Actor, new TopicActor.Published(topic, message, sender)));
+        return isSelective ? RouteFirstAsync() : Peer.PublishAsync(broadcast);
+
+        async Task<TResult> RouteFirstAsync()
+        {
+            await QueueAsync(new RoutedPublication(Route.Topic, topic, message, sender, broadcast.Payload) { Broadcast = broadcast }).ConfigureAwait(false);
+            return await broadcast.Task.ConfigureAwait(false);
+        }
+    }
+
+    private Task<int> QueueAsync(RoutedPublication publication)
+    {
+        var limit = Peer.Settings.Peer.Broadcast.MaxPayloadBytes;
+        if (publication.Payload.Length > limit)
+            publication.Fail(new ArgumentException($"A payload can have at most {limit} bytes, but this one has {publication.Payload.Length}."));
+        else
+            _host.Queue.Add(publication);
+
+        return publication.Task;
+    }
+
+    private async Task<Answers<T>> PublishQuestionAsync<T>(string topic, object question, TimeSpan limit)
+    {
+        var answers = new Answers<T>(((ExtendedActorSystem)Peer.Extension.System).Provider, limit);
+        await PublishAsync(topic, question, answers).ConfigureAwait(false);
+        return answers;
+    }
+}

@@ -1,0 +1,68 @@
+using Akka.Actor;
+using HyperToken.Overlay.Topics;
+
+namespace HyperToken.Topics;
+
+/// <content>Objects for actors that have registered under a name.</content>
+public sealed partial class HyperTokenTopics
+{
+    /// <summary>Registers an actor under its path without the address, such as <c>/user/worker</c>.</summary>
+    public void Register(IActorRef actor)
+    {
+        ArgumentNullException.ThrowIfNull(actor);
+        Register(actor.Path.ToStringWithoutAddress(), actor);
+    }
+
+    /// <summary>Has an actor get what any node sends to a name. Several actors may have one name, on this node or on others. It ends when the actor stops.</summary>
+    public void Register(string name, IActorRef actor) => Tell(SubscriptionOf(ActorName(name), actor));
+
+    /// <summary>Does the same as <see cref="Register(string, IActorRef)"/>. The task ends when the other nodes know the name.</summary>
+    public Task RegisterAsync(string name, IActorRef actor) => RequestAsync(SubscriptionOf(ActorName(name), actor));
+
+    /// <summary>Ends a registration. The task ends when nothing more will come. Objects that are on their way go to other actors of that name.</summary>
+    public Task UnregisterAsync(string name, IActorRef actor) => RemoveAsync(ActorName(name), actor);
+
+    /// <summary>
+    /// Sends an object to one of the actors with a name; they take turns. It arrives at most once: a partition delays it, and it is lost if its
+    /// node crashes.
+    /// </summary>
+    /// <param name="name">The name or the path.</param>
+    /// <param name="message">The object.</param>
+    /// <returns>False if no actor has that name.</returns>
+    /// <inheritdoc cref="PublishAsync" path="/exception"/>
+    public Task<bool> SendAsync(string name, object message) => SendAsync(name, message, default);
+
+    /// <summary>Does the same as <see cref="SendAsync(string, object)"/>, with options.</summary>
+    public Task<bool> SendAsync(string name, object message, SendOptions options) =>
+        SendAsync(options.PrefersThisNode ? Route.OwnActorOrOne : Route.OneActor, name, message, options);
+
+    /// <summary>Sends an object to all actors with a name.</summary>
+    /// <inheritdoc cref="SendAsync(string, object)"/>
+    public Task<bool> SendToAllAsync(string name, object message) => SendToAllAsync(name, message, default);
+
+    /// <summary>Does the same as <see cref="SendToAllAsync(string, object)"/>, with options.</summary>
+    public Task<bool> SendToAllAsync(string name, object message, SendOptions options) =>
+        SendAsync(options.SkipsThisNode ? Route.OtherNodesActors : Route.AllActors, name, message, options);
+
+    private static Registration ActorName(string name)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        return new Registration(RegistrationKind.Actor, name);
+    }
+
+    private async Task<bool> SendAsync(Route route, string name, object message, SendOptions options) =>
+        await RouteAsync(route, ActorName(name).Name, message, options.Sender ?? ActorCell.GetCurrentSelfOrNoSender()).ConfigureAwait(false) > 0;
+}
+
+/// <summary>Says how an object is sent to the actors with a name.</summary>
+public readonly record struct SendOptions
+{
+    /// <summary>The sender that they see; by default the actor that sends, as with <c>Tell</c>.</summary>
+    public IActorRef? Sender { get; init; }
+
+    /// <summary>Whether <c>SendAsync</c> chooses an actor of this node, if there is one.</summary>
+    public bool PrefersThisNode { get; init; }
+
+    /// <summary>Whether <c>SendToAllAsync</c> leaves out the actors of this node.</summary>
+    public bool SkipsThisNode { get; init; }
+}

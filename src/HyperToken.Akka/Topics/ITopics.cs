@@ -1,0 +1,104 @@
+using Akka.Actor;
+using HyperToken.Overlay.Peer;
+
+namespace HyperToken.Topics;
+
+/// <summary>The methods of <see cref="HyperTokenTopics"/>, for actors that get a stand-in in their tests.</summary>
+public interface ITopics
+{
+    /// <inheritdoc cref="HyperTokenTopics.Subscribe"/>
+    void Subscribe(string topic, IActorRef subscriber, TopicDelivery delivery = TopicDelivery.InOrder, bool withRecent = false);
+
+    /// <inheritdoc cref="HyperTokenTopics.SubscribeAsync(string, IActorRef, TopicDelivery)"/>
+    Task SubscribeAsync(string topic, IActorRef subscriber, TopicDelivery delivery = TopicDelivery.InOrder);
+
+    /// <inheritdoc cref="HyperTokenTopics.SubscribeAsync(string, IActorRef, bool)"/>
+    Task SubscribeAsync(string topic, IActorRef subscriber, bool withRecent);
+
+    /// <inheritdoc cref="HyperTokenTopics.SubscribeAsync(string, IActorRef, TopicDelivery, bool)"/>
+    Task SubscribeAsync(string topic, IActorRef subscriber, TopicDelivery delivery, bool withRecent);
+
+    /// <inheritdoc cref="HyperTokenTopics.Unsubscribe"/>
+    void Unsubscribe(string topic, IActorRef subscriber);
+
+    /// <inheritdoc cref="HyperTokenTopics.UnsubscribeAsync(string, IActorRef)"/>
+    Task UnsubscribeAsync(string topic, IActorRef subscriber);
+
+    /// <inheritdoc cref="HyperTokenTopics.SubscribePattern"/>
+    void SubscribePattern(string pattern, IActorRef subscriber);
+
+    /// <inheritdoc cref="HyperTokenTopics.SubscribePatternAsync"/>
+    Task SubscribePatternAsync(string pattern, IActorRef subscriber);
+
+    /// <inheritdoc cref="HyperTokenTopics.UnsubscribePatternAsync"/>
+    Task UnsubscribePatternAsync(string pattern, IActorRef subscriber);
+
+    /// <inheritdoc cref="HyperTokenTopics.SubscribeNamed(string, string, IActorRef)"/>
+    void SubscribeNamed(string topic, string name, IActorRef subscriber);
+
+    /// <inheritdoc cref="HyperTokenTopics.SubscribeNamed(string, string, IActorRef, SubscriptionStart)"/>
+    void SubscribeNamed(string topic, string name, IActorRef subscriber, SubscriptionStart start);
+
+    /// <inheritdoc cref="HyperTokenTopics.SubscribeNamedAsync(string, string, IActorRef)"/>
+    Task SubscribeNamedAsync(string topic, string name, IActorRef subscriber);
+
+    /// <inheritdoc cref="HyperTokenTopics.SubscribeNamedAsync(string, string, IActorRef, SubscriptionStart)"/>
+    Task SubscribeNamedAsync(string topic, string name, IActorRef subscriber, SubscriptionStart start);
+
+    /// <inheritdoc cref="HyperTokenTopics.UnsubscribeNamedAsync"/>
+    Task UnsubscribeNamedAsync(string topic, string name);
+
+    /// <inheritdoc cref="HyperTokenTopics.SubscribeGroup"/>
+    void SubscribeGroup(string topic, string group, IActorRef member);
+
+    /// <inheritdoc cref="HyperTokenTopics.SubscribeGroupAsync"/>
+    Task SubscribeGroupAsync(string topic, string group, IActorRef member);
+
+    /// <inheritdoc cref="HyperTokenTopics.UnsubscribeGroupAsync"/>
+    Task UnsubscribeGroupAsync(string topic, string group, IActorRef member);
+
+    /// <inheritdoc cref="HyperTokenTopics.SubscribersAsync"/>
+    Task<IReadOnlyList<TopicSubscribers>> SubscribersAsync(string topic);
+
+    /// <inheritdoc cref="HyperTokenTopics.PublishAsync"/>
+    Task PublishAsync(string topic, object message, IActorRef? sender = null);
+
+    /// <inheritdoc cref="HyperTokenTopics.PublishAcknowledgedAsync"/>
+    Task<ReachKnown> PublishAcknowledgedAsync(string topic, object message, TimeSpan limit, IActorRef? sender = null);
+
+    /// <inheritdoc cref="HyperTokenTopics.PublishStoredAsync"/>
+    Task PublishStoredAsync(string topic, object message, int copies, TimeSpan limit);
+
+    /// <inheritdoc cref="HyperTokenTopics.AskAsync{T}(string, object)"/>
+    Task<T> AskAsync<T>(string topic, object question);
+
+    /// <inheritdoc cref="HyperTokenTopics.AskAsync{T}(string, object, TimeSpan)"/>
+    Task<T> AskAsync<T>(string topic, object question, TimeSpan limit);
+
+    /// <inheritdoc cref="HyperTokenTopics.AskAllAsync"/>
+    Task<IReadOnlyList<T>> AskAllAsync<T>(string topic, object question, TimeSpan limit);
+
+    /// <inheritdoc cref="HyperTokenTopics.Register(IActorRef)"/>
+    void Register(IActorRef actor);
+
+    /// <inheritdoc cref="HyperTokenTopics.Register(string, IActorRef)"/>
+    void Register(string name, IActorRef actor);
+
+    /// <inheritdoc cref="HyperTokenTopics.RegisterAsync"/>
+    Task RegisterAsync(string name, IActorRef actor);
+
+    /// <inheritdoc cref="HyperTokenTopics.UnregisterAsync"/>
+    Task UnregisterAsync(string name, IActorRef actor);
+
+    /// <inheritdoc cref="HyperTokenTopics.SendAsync(string, object)"/>
+    Task<bool> SendAsync(string name, object message);
+
+    /// <inheritdoc cref="HyperTokenTopics.SendAsync(string, object, SendOptions)"/>
+    Task<bool> SendAsync(string name, object message, SendOptions options);
+
+    /// <inheritdoc cref="HyperTokenTopics.SendToAllAsync(string, object)"/>
+    Task<bool> SendToAllAsync(string name, object message);
+
+    /// <inheritdoc cref="HyperTokenTopics.SendToAllAsync(string, object, SendOptions)"/>
+    Task<bool> SendToAllAsync(string name, object message, SendOptions options);
+}

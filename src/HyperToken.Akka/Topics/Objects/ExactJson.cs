@@ -1,0 +1,108 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using System.Reflection;
+using System.Text;
+using Newtonsoft.Json;
+using Newtonsoft.Json.Serialization;
+
+namespace HyperToken.Topics;
+
+/// <summary>
+/// Writes JSON that Akka.NET's own serializer reads, and mends two things that it writes wrongly. It names the hidden type behind a
+/// collection expression or a query, which no reader can create. And a <see cref="Guid"/> in a field of type <c>object</c> comes back as a string.
+/// </summary>
+internal static class ExactJson
+{
+    private static readonly Resolver Contracts = new();
+    private static readonly ConcurrentDictionary<Type, Type> Creatable = new();
+
+    public static byte[] Write(JsonSerializerSettings settings, object message)
+    {
+        var serializer = JsonSerializer.CreateDefault(settings);
+        (serializer.Formatting, serializer.ContractResolver, serializer.SerializationBinder) = (Formatting.None, Contracts, new Binder(serializer.SerializationBinder));
+        using var text = new StringWriter(CultureInfo.InvariantCulture);
+        using (var writer = new JsonTextWriter(text))
+            UntypedValue.Instance.WriteJson(writer, message, serializer);
+
+        return Encoding.UTF8.GetBytes(text.ToString());
+    }
+
+    private static Type CreatableFor(Type type) =>
+        !type.IsVisible && (type.Name.StartsWith('<') || type.Namespace == typeof(Enumerable).Namespace)
+        && type.GetInterfaces().FirstOrDefault(each => each.IsGenericType && each.GetGenericTypeDefinition() == typeof(IEnumerable<>)) is { } sequence
+            ? sequence.GenericTypeArguments[0].MakeArrayType()
+            : type;
+
+    /// <summary>Calls hidden collections arrays, which fit every interface that they can stand behind.</summary>
+    private sealed class Binder(ISerializationBinder configured) : ISerializationBinder
+    {
+        /// <summary>An application's own binder is usually a list of allowed types, which lacks the simple ones.</summary>
+        public bool MayRefuseTypes => configured.GetType() != typeof(DefaultSerializationBinder);
+
+        public Type BindToType(string? assemblyName, string typeName) => configured.BindToType(assemblyName, typeName);
+
+        public void BindToName(Type serializedType, out string? assemblyName, out string? typeName) =>
+            configured.BindToName(Creatable.GetOrAdd(serializedType, CreatableFor), out assemblyName, out typeName);
+    }
+
+    /// <summary>Finds the fields, items and dictionary values of type <c>object</c>.</summary>
+    private sealed class Resolver : DefaultContractResolver
+    {
+        protected override JsonProperty CreateProperty(MemberInfo member, MemberSerialization memberSerialization)
+        {
+            var property = base.CreateProperty(member, memberSerialization);
+            property.Converter ??= property.PropertyType == typeof(object) ? UntypedValue.Instance : null;
+            return property;
+        }
+
+        protected override JsonContract CreateContract(Type objectType)
+        {
+            var contract = base.CreateContract(objectType);
+            if ((contract as JsonArrayContract)?.CollectionItemType == typeof(object) || (contract as JsonDictionaryContract)?.DictionaryValueType == typeof(object))
+                ((JsonContainerContract)contract).ItemConverter ??= UntypedValue.Instance;
+
+            return contract;
+        }
+    }
+
+    /// <summary>Writes a value whose reader does not know its type.</summary>
+    private sealed class UntypedValue : JsonConverter
+    {
+        public static readonly UntypedValue Instance = new();
+
+        public override bool CanRead => false;
+
+        public override bool CanConvert(Type objectType) => true;
+
+        public override object ReadJson(JsonReader reader, Type objectType, object? existingValue, JsonSerializer serializer) => throw new NotSupportedException();
+
+        public override void WriteJson(JsonWriter writer, object? value, JsonSerializer serializer)
+        {
+            if (value is not null && LosesType(value) && serializer is { TypeNameHandling: not TypeNameHandling.None, SerializationBinder: Binder { MayRefuseTypes: false } })
+                WriteWithType(writer, value);
+            else if (value is not null && ConverterOf(value.GetType(), serializer) is { CanWrite: true } converter)
+                converter.WriteJson(writer, value, serializer);
+            else
+                serializer.Serialize(writer, value);
+        }
+
+        /// <summary>Left to itself, Json.NET would take a second converter for the same value as a loop.</summary>
+        private static JsonConverter? ConverterOf(Type type, JsonSerializer serializer) =>
+            Contracts.ResolveContract(type).Converter ?? serializer.Converters.FirstOrDefault(each => each.CanConvert(type)) ?? Contracts.ResolveContract(type).InternalConverter;
+
+        /// <summary>Json.NET writes arrays of bytes in this form, and reads it for all simple types. It would make a local time of an ISO date.</summary>
+        private static void WriteWithType(JsonWriter writer, object value)
+        {
+            writer.WriteStartObject();
+            writer.WritePropertyName("$type");
+            writer.WriteValue($"{value.GetType().FullName}, {value.GetType().Assembly.GetName().Name}");
+            writer.WritePropertyName("$value");
+            writer.WriteValue(value is DateTimeOffset time ? time.ToString("yyyy-MM-dd HH:mm:ss.fffffffzzz", CultureInfo.InvariantCulture) : value);
+            writer.WriteEndObject();
+        }
+
+        /// <summary>JSON or Akka.NET keep the other simple types.</summary>
+        private static bool LosesType(object value) =>
+            value is Guid or Enum or DateTimeOffset or TimeSpan or Uri or char or byte or sbyte or short or ushort or uint or ulong;
+    }
+}

@@ -1,0 +1,35 @@
+using System.Diagnostics;
+using Akka.Actor;
+using Akka.Serialization;
+using HyperToken.Metrics;
+using HyperToken.Overlay.Topics;
+using Serialization = Akka.Serialization.Serialization;
+
+namespace HyperToken.Topics;
+
+/// <summary>Makes messages of the objects of topics. Any thread may call it.</summary>
+internal sealed class TopicWriter(ExtendedActorSystem system)
+{
+    /// <summary>Returns the payload. It names the current span, if anybody wants traces.</summary>
+    public byte[] Write(string topic, object message, IActorRef? sender, bool isSelective)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(topic);
+        ArgumentNullException.ThrowIfNull(message);
+
+        // Actor references get the address at which other nodes reach this one.
+        return Serialization.WithTransport(system, (system.Serialization, topic, message, sender, isSelective), static state =>
+        {
+            var (serialization, topic, message, sender, isSelective) = state;
+            var serializer = serialization.FindSerializerFor(message);
+            var content = serializer.GetType() == typeof(NewtonSoftJsonSerializer)
+                ? ExactJson.Write(((NewtonSoftJsonSerializer)serializer).Settings, message)
+                : serializer.ToBinary(message);
+            var path = sender is null || sender.IsNobody() ? "" : Serialization.SerializedActorPath(sender);
+            return new TopicMessage(topic, serializer.Identifier, Serialization.ManifestFor(serializer, message), content, path)
+            {
+                IsSelective = isSelective,
+                TraceParent = MessageTraces.AreWanted && Activity.Current is { IdFormat: ActivityIdFormat.W3C, Id: { } id } ? id : "",
+            }.ToPayload();
+        });
+    }
+}

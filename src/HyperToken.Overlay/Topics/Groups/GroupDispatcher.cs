@@ -1,0 +1,86 @@
+using HyperToken.Overlay.Log;
+
+namespace HyperToken.Overlay.Topics;
+
+/// <summary>
+/// This node's part in running one group. A group is a named subscription whose cursor belongs to no node. The oldest node with a member
+/// runs it, and hands its messages to all members. That node claims the role first, and begins when no other claim is left, so two
+/// nodes never dispatch at once. A silent node keeps its claim until its session ends.
+/// </summary>
+internal sealed class GroupDispatcher(TopicContext context, Registry registry, RegistryExchange exchange, GroupTasks tasks, string topic, string name)
+{
+    /// <summary>The pause after a subscription that the log has refused or ended by itself.</summary>
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(5);
+
+    private readonly Instant _joinedAt = context.Now;
+    private Phase _phase;
+    private ulong _claimSync;
+    private Instant _retryAt;
+
+    private enum Phase
+    {
+        Following,
+        Claiming,
+        Starting,
+        Running,
+        Stopping,
+        Stopped,
+    }
+
+    public SubscriptionKey Key { get; } = new(topic, name) { IsGroup = true };
+
+    /// <summary>Whether the group's cursor is saved, or that is another node's business.</summary>
+    public bool HasBegun => _phase == Phase.Running || !IsOldest;
+
+    public bool IsStopping => _phase == Phase.Stopping;
+
+    /// <summary>Whether any input may let it take its next step.</summary>
+    public bool IsChanging => _phase is Phase.Claiming or Phase.Stopped;
+
+    public IEnumerable<Listener> Members => registry.Like(RegistrationKind.Member, topic, name);
+
+    private Registration Claim => new(RegistrationKind.Dispatcher, topic, name);
+
+    /// <summary>Members of a cluster come first, because they keep each other's cursors.</summary>
+    private bool IsOldest => Members.Select(member => member.Node).MinBy(node => (node.Member.Length == 0, node.Life, node.Id.Prefix)) == context.Self;
+
+    public void OnBegun() => _phase = _phase == Phase.Starting ? Phase.Running : _phase;
+
+    public void OnDelivery(Delivery delivery, bool mayBeRepeated) => tasks.Add(this, delivery, mayBeRepeated);
+
+    public void OnEnded() => (_phase, _retryAt) = (Phase.Stopped, IsStopping ? Instant.Zero : context.Now + RetryAfter);
+
+    /// <summary>Takes the next step. Returns false when this node has nothing to do with the group any more.</summary>
+    public bool Advance()
+    {
+        switch (_phase)
+        {
+            case Phase.Following when IsOldest && context.Now >= _retryAt:
+                exchange.Register(Claim, 1);
+                (_phase, _claimSync) = (Phase.Claiming, exchange.Sync());
+                break;
+            case Phase.Stopped:
+            case Phase.Claiming when !IsOldest:
+                tasks.Forget(this);
+                exchange.Register(Claim, 0);
+                _phase = Phase.Following;
+                break;
+            case Phase.Claiming when IsUncontested():
+                _phase = Phase.Starting;
+                context.Output.StartSubscription(this, _joinedAt);
+                break;
+            case Phase.Starting or Phase.Running when !IsOldest:
+                _phase = Phase.Stopping;
+                context.Output.StopSubscription(this);
+                break;
+        }
+
+        return _phase != Phase.Following || Members.Any(member => member.Node == context.Self);
+    }
+
+    /// <summary>A node with a member may have made a claim that is still on its way, so even a silent one has to answer.</summary>
+    private bool IsUncontested() =>
+        exchange.IsSynced(_claimSync)
+        && Members.All(member => member.Node == context.Self || member.Node.Synced >= _claimSync)
+        && registry.Like(RegistrationKind.Dispatcher, topic, name).All(claim => claim.Node == context.Self);
+}

@@ -1,0 +1,135 @@
+using System.Runtime.CompilerServices;
+using Google.Protobuf;
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Topics;
+
+/// <summary>
+/// Hands each message of the groups that this node dispatches to the member with the least to do. It takes a message back if that member
+/// stops, falls silent or does not confirm in time. The next member gets it with a mark, unless the first has never seen it.
+/// </summary>
+internal sealed class GroupTasks(TopicContext context, SessionTable sessions, Registry registry)
+{
+    private readonly Dictionary<ulong, Assignment> _assignments = [];
+    private readonly ConditionalWeakTable<Listener, Load> _loads = [];
+    private List<Work> _waiting = [];
+    private ulong _lastNumber;
+
+    public void Add(GroupDispatcher group, Delivery delivery, bool mayBeRepeated) => _waiting.Add(new Work(group, delivery, mayBeRepeated));
+
+    /// <summary>Drops the messages of a group whose subscription has ended. Its next dispatcher reads them again.</summary>
+    public void Forget(GroupDispatcher group)
+    {
+        _waiting.RemoveAll(work => work.Group == group);
+        foreach (var (number, _) in _assignments.Where(each => each.Value.Work.Group == group).ToArray())
+            Remove(number);
+    }
+
+    public void OnResult(TopicNode from, GroupTaskResult result)
+    {
+        if (_assignments.GetValueOrDefault(result.Number) is not { } assignment || assignment.Member.Node != from)
+            return;
+
+        Remove(result.Number);
+        if (result.IsConfirmed)
+        {
+            LoadOf(assignment.Member).AvoidUntil = Instant.Zero;
+            assignment.Work.Delivery.Confirm();
+            context.Output.WakeLog();
+        }
+        else if (!assignment.IsTakenBack)
+        {
+            LoadOf(assignment.Member).AvoidUntil = context.Now + context.Log.ConfirmTimeout;
+            _waiting.Add(assignment.Work with { MayBeRepeated = assignment.Work.MayBeRepeated || result.WasDelivered });
+        }
+    }
+
+    /// <summary>An assignment that was taken back stays until its message is confirmed, because a late confirmation counts too.</summary>
+    public void TakeBackLate()
+    {
+        foreach (var (number, assignment) in _assignments.ToArray())
+        {
+            var (work, node, age) = (assignment.Work, assignment.Member.Node, context.Now - assignment.At);
+            if (work.Delivery.IsConfirmed || (assignment.IsTakenBack && age > 4 * context.Log.ConfirmTimeout))
+            {
+                Remove(number);
+            }
+            else if (!assignment.IsTakenBack && (node.IsGone || node.IsSilent || age >= context.Log.ConfirmTimeout))
+            {
+                if (node is { IsGone: false, IsSilent: false })
+                    context.Output.Warn($"{work.Group.Key}", $"A member of {work.Group.Key} on {node.Name} has not confirmed a message in time. Does it call Confirm()?");
+
+                (assignment.IsTakenBack, LoadOf(assignment.Member).AvoidUntil) = (true, context.Now + (4 * context.Log.ConfirmTimeout));
+                _waiting.Add(work with { MayBeRepeated = true });
+            }
+        }
+    }
+
+    public void HandOut()
+    {
+        if (_waiting.Count == 0)
+            return;
+
+        (var waiting, _waiting) = (_waiting, []);
+        foreach (var work in waiting.Where(each => !each.Delivery.IsConfirmed))
+        {
+            if (Choose(work.Group) is { } member)
+                Assign(work, member);
+            else if (work.Group.IsStopping)
+                Return(work);
+            else
+                _waiting.Add(work);
+        }
+    }
+
+    private Listener? Choose(GroupDispatcher group) => registry.Like(RegistrationKind.Member, group.Key.Topic, group.Key.Name)
+        .Where(member => !member.Node.IsSilent)
+        .MinBy(member => (LoadOf(member).AvoidUntil > context.Now, LoadOf(member).Open, member.LastTurn));
+
+    private void Assign(Work work, Listener member)
+    {
+        _assignments.Add(++_lastNumber, new Assignment(work, member, context.Now));
+        LoadOf(member).Open++;
+        member.LastTurn = (long)_lastNumber;
+        context.Counters.Repeated += work.MayBeRepeated ? 1 : 0;
+        var task = new GroupTask
+        {
+            Number = _lastNumber,
+            To = member.Registration.ToMessage(),
+            MayBeRepeated = work.MayBeRepeated,
+            Message = UnsafeByteOperations.UnsafeWrap(work.Delivery.Message.Payload),
+        };
+        sessions.Send(member.Node, new SessionItem { Task = task });
+    }
+
+    /// <summary>Lets the subscription end without waiting for a message that no member is left to confirm.</summary>
+    private void Return(Work work)
+    {
+        work.Delivery.IsReturned = true;
+        context.Output.WakeLog();
+    }
+
+    private void Remove(ulong number)
+    {
+        if (_assignments.Remove(number, out var assignment))
+            LoadOf(assignment.Member).Open--;
+    }
+
+    private Load LoadOf(Listener member) => _loads.GetOrCreateValue(member);
+
+    private sealed record Work(GroupDispatcher Group, Delivery Delivery, bool MayBeRepeated);
+
+    private sealed record Assignment(Work Work, Listener Member, Instant At)
+    {
+        public bool IsTakenBack { get; set; }
+    }
+
+    private sealed class Load
+    {
+        public int Open { get; set; }
+
+        /// <summary>Until when others are preferred, because this member has failed a message.</summary>
+        public Instant AvoidUntil { get; set; }
+    }
+}

@@ -1,0 +1,54 @@
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Topics;
+
+/// <summary>Something that a node listens to, and tells the others.</summary>
+/// <param name="Kind">The way in which it listens.</param>
+/// <param name="Name">The topic, the pattern or the actor's name; empty for all topics.</param>
+/// <param name="Label">The name of the group, the queue or the named subscription, or empty.</param>
+/// <param name="Member">Tells the members of a group on one node apart, or 0.</param>
+internal readonly record struct Registration(RegistrationKind Kind, string Name, string Label = "", ulong Member = 0)
+{
+    /// <summary>Whether the listener reads from a log or is an older peer. Both get only broadcasts.</summary>
+    public bool NeedsBroadcast => Kind is RegistrationKind.Named or RegistrationKind.Member or RegistrationKind.File or RegistrationKind.OlderPeer;
+
+    public static Registration Of(RegistrationName? name) => name is null ? new(default, "") : new((RegistrationKind)name.Kind, name.Name, name.Label, name.Member);
+
+    /// <summary>Whether a message that is published to a topic is for this listener.</summary>
+    public bool Covers(string topic) => Kind switch
+    {
+        RegistrationKind.Topic or RegistrationKind.Named or RegistrationKind.Member => Name == topic,
+        RegistrationKind.Pattern => TopicPattern.Matches(Name, topic),
+        _ => Kind is RegistrationKind.File or RegistrationKind.OlderPeer,
+    };
+
+    public RegistrationName ToMessage() => new() { Kind = (uint)Kind, Name = Name, Label = Label, Member = Member };
+}
+
+/// <summary>The values are on the wire.</summary>
+internal enum RegistrationKind
+{
+    Topic = 1,
+    Pattern = 2,
+
+    /// <summary>Actors that get what is sent to their name.</summary>
+    Actor = 3,
+
+    /// <summary>A group of DistributedPubSub: the publisher chooses a member, and nobody confirms.</summary>
+    Queue = 4,
+
+    /// <summary>A named subscription.</summary>
+    Named = 5,
+
+    /// <summary>One member of a group.</summary>
+    Member = 6,
+
+    /// <summary>The node runs a group's subscription, or is about to.</summary>
+    Dispatcher = 7,
+
+    /// <summary>The node has a log file.</summary>
+    File = 8,
+
+    /// <summary>The node has a neighbour that knows no sessions.</summary>
+    OlderPeer = 9,
+}

@@ -1,0 +1,145 @@
+namespace HyperToken.Overlay.Topics;
+
+/// <summary>Who listens to what, on all nodes. It also remembers the logs that are away, because they will want what they have missed.</summary>
+internal sealed class Registry(TopicContext context)
+{
+    /// <summary>The name under which listeners to all topics stand.</summary>
+    public const string AllTopics = "";
+
+    private const int MaxListeners = 1_000_000;
+    private const int MaxAbsentLogs = 4096;
+
+    private readonly Dictionary<TopicNode, Dictionary<Registration, Listener>> _byNode = [];
+    private readonly Dictionary<string, List<Listener>> _byName = [];
+    private readonly List<Listener> _patterns = [];
+    private readonly Dictionary<string, Instant> _absentLogs = [];
+    private readonly HashSet<TopicNode> _found = [];
+    private int _count;
+
+    /// <summary>Grows whenever a member or a dispatcher of any group comes or goes.</summary>
+    public long GroupsVersion { get; private set; }
+
+    public IEnumerable<Listener> All => _byNode.Values.SelectMany(listeners => listeners.Values);
+
+    /// <summary>The topics that are broadcast for a log that is away, and until when.</summary>
+    public IEnumerable<KeyValuePair<string, Instant>> AbsentLogs => _absentLogs.Where(each => each.Value > context.Now);
+
+    public IEnumerable<Listener> Of(TopicNode node) => _byNode.GetValueOrDefault(node)?.Values ?? Enumerable.Empty<Listener>();
+
+    public Listener? Find(TopicNode node, Registration registration) => _byNode.GetValueOrDefault(node)?.GetValueOrDefault(registration);
+
+    /// <summary>Returns the listeners of one kind with a name and a label.</summary>
+    public IEnumerable<Listener> Like(RegistrationKind kind, string name, string label) =>
+        Named(name).Where(each => each.Registration.Kind == kind && each.Registration.Label == label);
+
+    /// <summary>Returns those who get what is published to a topic, and the topic's queues.</summary>
+    public IEnumerable<Listener> SubscribersOf(string topic) =>
+        Named(topic).Concat(_patterns).Where(each => each.Registration.Kind == RegistrationKind.Queue || each.Registration.Covers(topic));
+
+    /// <summary>Returns the other nodes that get a topic through their sessions, and whether anybody needs its broadcast.</summary>
+    public (TopicNode[] Nodes, bool NeedsBroadcast) ReceiversOf(string topic)
+    {
+        var needsBroadcast = _byName.ContainsKey(AllTopics) || (_absentLogs.Count > 0 && (IsAbsent(topic) || IsAbsent(AllTopics)));
+        _found.Clear();
+        Search(_byName.GetValueOrDefault(topic));
+        Search(_patterns);
+        return ([.. _found], needsBroadcast);
+
+        void Search(List<Listener>? listeners)
+        {
+            for (var i = 0; i < listeners?.Count; i++)
+            {
+                var (node, registration) = (listeners[i].Node, listeners[i].Registration);
+                if (registration.NeedsBroadcast)
+                    needsBroadcast = true;
+                else if (node != context.Self && registration.Covers(topic))
+                    _found.Add(node);
+            }
+        }
+    }
+
+    /// <summary>Adds, changes or ends a registration. Returns true if it is new.</summary>
+    public bool Set(TopicNode node, Registration registration, int count)
+    {
+        var known = Find(node, registration);
+        known?.Count = count;
+        if (known is not null && count == 0)
+            Remove(known);
+
+        return known is null && count > 0 && TryAdd(new Listener(node, registration, context.Now) { Count = count });
+    }
+
+    public void Remove(TopicNode node)
+    {
+        foreach (var listener in Of(node).ToArray())
+            Remove(listener);
+
+        _byNode.Remove(node);
+    }
+
+    public void AddAbsentLog(string topic, TimeSpan stillFor)
+    {
+        if (_absentLogs.Count >= MaxAbsentLogs)
+        {
+            foreach (var over in _absentLogs.Keys.Where(each => !IsAbsent(each)).ToArray())
+                _absentLogs.Remove(over);
+        }
+
+        topic = _absentLogs.Count < MaxAbsentLogs || _absentLogs.ContainsKey(topic) ? topic : AllTopics;
+        _absentLogs[topic] = Instant.Max(_absentLogs.GetValueOrDefault(topic), context.Now + stillFor);
+    }
+
+    private bool IsAbsent(string topic) => _absentLogs.GetValueOrDefault(topic) > context.Now;
+
+    private List<Listener> Named(string name) => _byName.GetValueOrDefault(name) ?? [];
+
+    private bool TryAdd(Listener listener)
+    {
+        var (node, registration) = (listener.Node, listener.Registration);
+        if (_count >= MaxListeners && node != context.Self)
+        {
+            context.Drop(1, nameof(MaxListeners), $"The network has more than {MaxListeners} subscriptions. Further ones get no selective topics from this node.");
+            return false;
+        }
+
+        _count++;
+        (_byNode.GetValueOrDefault(node) ?? (_byNode[node] = [])).Add(registration, listener);
+        (registration.Kind == RegistrationKind.Pattern ? _patterns : _byName[registration.Name] = Named(registration.Name)).Add(listener);
+        CountChange(registration);
+        return true;
+    }
+
+    private void Remove(Listener listener)
+    {
+        var registration = listener.Registration;
+        _count--;
+        _byNode[listener.Node].Remove(registration);
+        if (registration.Kind == RegistrationKind.Pattern)
+            _patterns.Remove(listener);
+        else if (_byName[registration.Name].Remove(listener) && _byName[registration.Name].Count == 0)
+            _byName.Remove(registration.Name);
+
+        CountChange(registration);
+        if (registration.NeedsBroadcast)
+            AddAbsentLog(registration.Name, registration.Kind == RegistrationKind.OlderPeer ? context.Repair.Window : context.Log.KeepFor);
+    }
+
+    private void CountChange(Registration registration) => GroupsVersion += registration.Kind is RegistrationKind.Member or RegistrationKind.Dispatcher ? 1 : 0;
+}
+
+/// <summary>A registration of one node.</summary>
+internal sealed class Listener(TopicNode node, Registration registration, Instant since)
+{
+    public TopicNode Node => node;
+
+    public Registration Registration => registration;
+
+    /// <summary>The time at which this node learned of it.</summary>
+    public Instant Since => since;
+
+    /// <summary>The number of actors under it.</summary>
+    public int Count { get; set; }
+
+    /// <summary>Says when it was last chosen among its like, so that they take turns.</summary>
+    public long LastTurn { get; set; }
+}

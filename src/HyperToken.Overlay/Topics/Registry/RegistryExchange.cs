@@ -1,0 +1,124 @@
+using Google.Protobuf;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Topics;
+
+/// <summary>
+/// Keeps the registries of all nodes alike. A new session begins with all registrations of its two nodes, and changes follow. A sync
+/// tells a node when the others have its changes, and it has theirs.
+/// </summary>
+internal sealed class RegistryExchange(TopicContext context, SessionTable sessions, Registry registry)
+{
+    private const int MaxNameLength = 256;
+    private static readonly TimeSpan MaxAbsence = TimeSpan.FromDays(3650);
+
+    private readonly HashSet<Registration> _changed = [];
+    private readonly Queue<(ulong Sync, Action Then)> _waiting = [];
+    private ulong _lastSync = 1;
+    private bool _wantsSync;
+
+    public bool IsWaiting => _waiting.Count > 0;
+
+    /// <summary>Sets the number of this node's actors under a registration.</summary>
+    public void Register(Registration registration, int count)
+    {
+        if (count == (registry.Find(context.Self, registration)?.Count ?? 0))
+            return;
+
+        registry.Set(context.Self, registration, count);
+        if (sessions.Nodes.Count > 0)
+            _changed.Add(registration);
+    }
+
+    /// <summary>Begins a sync, and returns its number. Those of one turn are one.</summary>
+    public ulong Sync()
+    {
+        _lastSync += _wantsSync ? 0UL : 1;
+        _wantsSync = true;
+        return _lastSync;
+    }
+
+    /// <summary>Whether all nodes but the silent ones have answered a sync.</summary>
+    public bool IsSynced(ulong sync) => sessions.Nodes.All(node => node.Synced >= sync || node.IsSilent);
+
+    public void AfterSync(Action then) => _waiting.Enqueue((Sync(), then));
+
+    public void Advance()
+    {
+        while (_waiting.TryPeek(out var oldest) && IsSynced(oldest.Sync))
+            _waiting.Dequeue().Then();
+    }
+
+    /// <summary>Gives the sessions the changes so far. Call it before anything that must not overtake them.</summary>
+    public void Flush()
+    {
+        if (_changed.Count > 0)
+        {
+            foreach (var node in sessions.Nodes.Where(each => each.IsOpen))
+                SendRegistrations(node, _changed);
+        }
+
+        if (_wantsSync)
+            sessions.SendToAll(new SessionItem { Sync = _lastSync });
+
+        _changed.Clear();
+        _wantsSync = false;
+    }
+
+    public void OnOpened(TopicNode node)
+    {
+        var others = sessions.Nodes.Where(other => other is { IsOpen: true, IsSilent: false } && other != node);
+        var hello = new NodeHello
+        {
+            Name = context.Self.Name,
+            Member = context.Self.Member,
+            Contact = ContactCodec.ToRecord(context.Contact).ToByteString(),
+            Nodes = { others.Select(other => ByteString.CopyFrom(other.Id.ToByteArray())) },
+            AbsentLogs = { registry.AbsentLogs.ToDictionary(each => each.Key, each => (ulong)(each.Value - context.Now).TotalMilliseconds) },
+        };
+        sessions.Send(node, new SessionItem { Hello = hello });
+        SendRegistrations(node, registry.Of(context.Self).Select(own => own.Registration));
+        sessions.Send(node, new SessionItem { Sync = _lastSync });
+    }
+
+    public void OnHello(TopicNode from, NodeHello hello)
+    {
+        (from.Name, from.Member) = (hello.Name[..Math.Min(hello.Name.Length, MaxNameLength)], hello.Member);
+        from.Contact = ContactCodec.Read(hello.Contact) is { } contact && contact.Id == from.Id && (!context.Contact.IsSigned || contact.Verify()) ? contact : null;
+        sessions.OnHello(from);
+        foreach (var id in hello.Nodes.Where(each => each.Length == PeerId.Size))
+            sessions.Greet(new PeerId(id.Span));
+        foreach (var (topic, milliseconds) in hello.AbsentLogs)
+            registry.AddAbsentLog(topic, TimeSpan.FromMilliseconds(Math.Min(milliseconds, MaxAbsence.TotalMilliseconds)));
+    }
+
+    /// <summary>Enters the changes of another node. Returns the registrations that are new, and when they began.</summary>
+    public List<(Registration Registration, Instant Since)> OnRegistrations(TopicNode from, RegistrationList list)
+    {
+        List<(Registration, Instant)> added = [];
+        foreach (var change in list.Changes)
+        {
+            if (registry.Set(from, Registration.Of(change.Name), (int)Math.Min(change.Count, int.MaxValue)))
+                added.Add((Registration.Of(change.Name), new Instant(Math.Max(0, change.Since))));
+        }
+
+        return added;
+    }
+
+    public void OnSync(TopicNode from, ulong sync)
+    {
+        Flush();
+        sessions.Send(from, new SessionItem { Synced = sync });
+    }
+
+    private void SendRegistrations(TopicNode to, IEnumerable<Registration> registrations)
+    {
+        var changes =
+            from registration in registrations
+            let own = registry.Find(context.Self, registration)
+            select new RegistrationCount { Name = registration.ToMessage(), Count = (uint)(own?.Count ?? 0), Since = to.Session!.RemoteTimeOf(own?.Since ?? context.Now) };
+        sessions.Send(to, new SessionItem { Registrations = new RegistrationList { Changes = { changes } } });
+    }
+}

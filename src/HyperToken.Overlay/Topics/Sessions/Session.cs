@@ -1,0 +1,221 @@
+using System.Buffers;
+using Google.Protobuf;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Topics;
+
+/// <summary>
+/// Carries items to and from one other node, each once and in order, over whatever links there are. Like TCP it numbers segments and
+/// acknowledges them together. Links lose segments only when they break, so a sender never repeats one on a guess: it probes, and the
+/// receiver reports the gap. All topics share the session, so their messages share packets.
+/// </summary>
+internal sealed class Session(TopicContext context, PeerId peer, ulong number)
+{
+    /// <summary>A node that leaves a probe unanswered for this long holds nobody up any more.</summary>
+    public static readonly TimeSpan SilentAfter = TimeSpan.FromSeconds(3);
+
+    /// <summary>Both stay far below what a link may hold of frames that it never drops.</summary>
+    private const int WindowSegments = 256, WindowBytes = 256 << 10;
+
+    private const int MaxSegmentBytes = 30 << 10;
+    private const int HeaderBytes = 128;
+
+    /// <summary>The highest <c>max-payload</c> of any peer, and room for its headers.</summary>
+    private const int MaxItemBytes = 64 << 20;
+
+    /// <summary>An acknowledgement costs as much as a segment, so it waits for one to travel with.</summary>
+    private static readonly TimeSpan AckDelay = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(5);
+
+    private readonly Queue<byte[]> _unsent = [];
+    private readonly Queue<byte[]> _unacknowledged = [];
+    private readonly Queue<(byte[] Item, ulong LastSegment)> _inFlight = [];
+    private ArrayBufferWriter<byte>? _partial;
+    private int _sentOfFirst;
+    private int _unacknowledgedBytes;
+    private ulong _sent;
+    private ulong _received;
+    private ulong? _gapAfter;
+    private (int Segments, int Bytes, Instant Since) _owed = (0, 0, Instant.Never);
+    private (bool Answer, bool Gap) _due;
+    private (long Micros, Instant At)? _clockLead;
+    private Instant _askedAt = Instant.Never;
+    private Instant _probeAt;
+
+    public PeerId Peer => peer;
+
+    public ulong Number => number;
+
+    /// <summary>The other side's number for this session, or 0 until it has answered.</summary>
+    public ulong RemoteNumber { get; set; }
+
+    public long UnsentBytes { get; private set; }
+
+    public bool IsSilent => SilentFor > SilentAfter;
+
+    public TimeSpan SilentFor => context.Now - Instant.Min(_askedAt, context.Now);
+
+    /// <summary>Whether the other side has acknowledged everything.</summary>
+    public bool IsIdle => _unsent.Count + _unacknowledged.Count == 0;
+
+    public Instant NextDeadline => Instant.Min(_probeAt, _owed.Since + AckDelay);
+
+    /// <summary>The items that have not left yet, so the other side cannot have them.</summary>
+    public IEnumerable<byte[]> Unsent => _unsent;
+
+    /// <summary>The items that have left, and may or may not have arrived.</summary>
+    public IEnumerable<byte[]> InFlight => _inFlight.Select(each => each.Item);
+
+    /// <summary>Returns what the other side's clock showed at a time. The result is early by the way of a packet, and never late.</summary>
+    public long RemoteTimeOf(Instant time) => time.Micros + (_clockLead?.Micros ?? 0);
+
+    public void Add(byte[] item)
+    {
+        _unsent.Enqueue(item);
+        UnsentBytes += item.Length;
+    }
+
+    /// <summary>Sends what the window has room for, and the answer that the other side waits for.</summary>
+    public void Flush()
+    {
+        // What a silent node gets now, it might get again in a later session.
+        while (_unsent.Count > 0 && _unacknowledged.Count < WindowSegments && _unacknowledgedBytes < WindowBytes && !IsSilent)
+        {
+            if (_unacknowledged.Count == 0 && _askedAt == Instant.Never)
+                _probeAt = context.Now + ProbeInterval;
+
+            var segment = TakeSegment(++_sent);
+            _unacknowledged.Enqueue(segment);
+            _unacknowledgedBytes += segment.Length;
+            Send(_sent, segment);
+        }
+
+        if (_due is not (false, false) || _owed.Segments >= WindowSegments / 4 || _owed.Bytes >= WindowBytes / 4)
+            Send(_sent, segment: null);
+    }
+
+    /// <summary>Does what is due.</summary>
+    public void Advance()
+    {
+        if (context.Now >= _probeAt)
+            Probe();
+        else if (context.Now >= _owed.Since + AckDelay)
+            Send(_sent, segment: null);
+    }
+
+    /// <summary>Asks the other side what it has.</summary>
+    public void Probe()
+    {
+        (_askedAt, _probeAt) = (Instant.Min(_askedAt, context.Now), context.Now + ProbeInterval);
+        Send(_sent, segment: null, isProbe: true);
+    }
+
+    public void SayGoodbye() => Send(_sent, segment: null, isLast: true);
+
+    /// <summary>Processes a packet, and passes on the items that it completes. Returns false if the bytes cannot be items.</summary>
+    public bool OnPacket(SessionPacket packet, Action<ReadOnlyMemory<byte>> onItem)
+    {
+        // Clocks drift, so a good measurement does not count for ever.
+        var lead = packet.Clock - context.Now.Micros;
+        if (_clockLead is not { } known || lead > known.Micros || context.Now - known.At > 2 * IdleInterval)
+            _clockLead = (lead, context.Now);
+
+        _due.Answer |= packet.IsProbe;
+        if (packet.To != number)
+            return true;
+
+        OnAcknowledgement(packet);
+        if (packet.Segment.IsEmpty || packet.Sent != _received + 1)
+        {
+            // One gap is reported once, however many segments follow it.
+            _due.Gap |= packet.Sent > _received && (packet.IsProbe || _gapAfter != _received);
+            _gapAfter = _due.Gap ? _received : _gapAfter;
+            return true;
+        }
+
+        _received++;
+        _owed = (_owed.Segments + 1, _owed.Bytes + packet.Segment.Length, Instant.Min(_owed.Since, context.Now));
+        return ReadItems(packet.Segment.Memory, onItem);
+    }
+
+    private void OnAcknowledgement(SessionPacket packet)
+    {
+        var before = _unacknowledged.Count;
+        while (_unacknowledged.Count > 0 && _sent - (ulong)_unacknowledged.Count < packet.Received)
+            _unacknowledgedBytes -= _unacknowledged.Dequeue().Length;
+        while (_inFlight.TryPeek(out var oldest) && oldest.LastSegment <= packet.Received)
+            _inFlight.Dequeue();
+
+        // Other packets only show that the way here works.
+        if (packet.IsAnswer || _unacknowledged.Count < before || (IsIdle && _askedAt == Instant.Never))
+            (_askedAt, _probeAt) = (Instant.Never, context.Now + (_unacknowledged.Count == 0 ? IdleInterval : ProbeInterval));
+        if (!packet.HasGap)
+            return;
+
+        var next = _sent - (ulong)_unacknowledged.Count;
+        foreach (var segment in _unacknowledged)
+            Send(++next, segment);
+    }
+
+    /// <summary>An item is one protobuf field, so its length says where the next begins.</summary>
+    private bool ReadItems(ReadOnlyMemory<byte> bytes, Action<ReadOnlyMemory<byte>> onItem)
+    {
+        if (_partial is not null)
+        {
+            _partial.Write(bytes.Span);
+            bytes = _partial.WrittenMemory;
+        }
+
+        for (var rest = bytes; ProtobufReader.TryReadField(ref rest, out _, out _, out _); bytes = rest)
+        {
+            _partial = null;
+            onItem(bytes[..^rest.Length]);
+        }
+
+        if (_partial is null && !bytes.IsEmpty)
+            (_partial = new ArrayBufferWriter<byte>()).Write(bytes.Span);
+
+        return bytes.Length <= MaxItemBytes;
+    }
+
+    /// <summary>A segment that travels through other peers is a message, and must not be longer than they allow.</summary>
+    private byte[] TakeSegment(ulong segmentNumber)
+    {
+        var segment = new byte[Math.Min(UnsentBytes, Math.Clamp(context.Peer.Broadcast.MaxPayloadBytes - HeaderBytes, 1, MaxSegmentBytes))];
+        UnsentBytes -= segment.Length;
+        for (var room = segment.AsSpan(); !room.IsEmpty;)
+        {
+            var item = _unsent.Peek();
+            var part = item.AsSpan(_sentOfFirst, Math.Min(item.Length - _sentOfFirst, room.Length));
+            part.CopyTo(room);
+            room = room[part.Length..];
+            _sentOfFirst = (_sentOfFirst + part.Length) % item.Length;
+            if (_sentOfFirst == 0)
+                _inFlight.Enqueue((_unsent.Dequeue(), segmentNumber));
+        }
+
+        return segment;
+    }
+
+    private void Send(ulong sent, byte[]? segment, bool isProbe = false, bool isLast = false)
+    {
+        context.Output.Send(peer, new SessionPacket
+        {
+            Life = context.Self.Life,
+            From = number,
+            To = RemoteNumber,
+            Clock = context.Now.Micros,
+            Sent = sent,
+            Received = _received,
+            Segment = segment is null ? ByteString.Empty : UnsafeByteOperations.UnsafeWrap(segment),
+            IsProbe = isProbe,
+            IsAnswer = _due.Answer,
+            HasGap = _due.Gap,
+            IsLast = isLast,
+        });
+        (_due, _owed) = (default, (0, 0, Instant.Never));
+    }
+}

@@ -1,0 +1,249 @@
+using Google.Protobuf;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Topics;
+
+/// <summary>
+/// Keeps a session with every other node. It greets the peer's neighbours, and each node introduces those that it knows. A session ends
+/// when its node leaves, restarts, is removed from the cluster, or has been silent for as long as messages are kept.
+/// </summary>
+internal sealed class SessionTable(TopicContext context, ISessionHandler handler)
+{
+    public const int MaxNodes = 1000;
+
+    /// <summary>Publishers wait while more than this waits for a node that answers.</summary>
+    private const int FullBytes = 1 << 20;
+
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
+
+    private readonly Dictionary<PeerId, TopicNode> _nodes = [];
+
+    /// <summary>The lives that have ended. Their late packets, and late introductions, must not open a session.</summary>
+    private readonly Dictionary<PeerId, (ulong Life, Instant Until)> _ended = [];
+    private readonly HashSet<TopicNode> _touched = [];
+    private readonly HashSet<TopicNode> _full = [];
+    private readonly Queue<byte[]> _toSelf = [];
+    private ulong _lastNumber = context.Self.Life;
+
+    public IReadOnlyCollection<TopicNode> Nodes => _nodes.Values;
+
+    /// <summary>Whether a node was ever refused for lack of room. From then on the registry may lack subscribers.</summary>
+    public bool HasOverflowed { get; private set; }
+
+    public Instant NextDeadline { get; private set; } = Instant.Never;
+
+    /// <summary>Whether publishers may go on.</summary>
+    public bool HasRoom => _full.Count == 0;
+
+    /// <summary>Begins a session with a node, unless there is one.</summary>
+    public void Greet(PeerId id)
+    {
+        if (id != context.Self.Id && !_nodes.ContainsKey(id) && !_ended.ContainsKey(id))
+            TryAdd(id)?.Session!.Probe();
+    }
+
+    /// <summary>Does not wait for the next probe, because the link before this one may have lost packets.</summary>
+    public void OnLinkOpened(PeerId id)
+    {
+        _nodes.GetValueOrDefault(id)?.Session!.Probe();
+        Greet(id);
+    }
+
+    public void OnMembers(IReadOnlyCollection<string> members)
+    {
+        foreach (var node in Nodes.Where(each => each.Member.Length > 0).ToArray())
+        {
+            if (members.Contains(node.Member))
+                node.WasMember = true;
+            else if (node.WasMember)
+                End(node, hasLeft: false);
+        }
+    }
+
+    /// <summary>Ends the session of the process that a node has replaced at its address.</summary>
+    public void OnHello(TopicNode from)
+    {
+        foreach (var earlier in Nodes.Where(each => each.Member.Length > 0 && each.Member == from.Member && each.Life < from.Life).ToArray())
+            End(earlier, hasLeft: false);
+    }
+
+    public void OnPacket(PeerId sender, SessionPacket packet)
+    {
+        if (packet.Life <= _ended.GetValueOrDefault(sender).Life || NodeOf(sender, packet) is not { Session: { } session } node)
+            return;
+
+        var isNew = !node.IsOpen;
+        (node.Life, session.RemoteNumber) = (packet.Life, packet.From);
+        if (isNew)
+        {
+            // Without its segment: the handler needs the other side's clock, and has to say hello before it answers anything.
+            session.OnPacket(new SessionPacket { Clock = packet.Clock }, static _ => { });
+            handler.OnOpened(node);
+        }
+
+        if (!session.OnPacket(packet, item => handler.OnItem(node, item)))
+        {
+            context.Drop(1, nameof(OnPacket), $"Node {node.Name} has sent bytes that are no messages, and is ignored for a while.");
+            End(node, hasLeft: false);
+        }
+        else if (packet.IsLast)
+        {
+            End(node, hasLeft: true);
+        }
+        else
+        {
+            _touched.Add(node);
+        }
+    }
+
+    /// <summary>Sends an item that must not get lost, to another node or to this one.</summary>
+    public void Send(TopicNode to, SessionItem item) => Add(to, item.ToByteArray());
+
+    public void SendToAll(SessionItem item)
+    {
+        var bytes = item.ToByteArray();
+        foreach (var node in Nodes.Where(each => each.IsOpen))
+            Add(node, bytes);
+    }
+
+    /// <summary>Sends an application's message, unless too much waits for a silent node.</summary>
+    public void Offer(TopicNode to, byte[] item)
+    {
+        if (to.Session?.UnsentBytes > context.Repair.MaxBytes + FullBytes)
+        {
+            context.Drop(1, nameof(Offer), $"Node {to.Name} does not answer, and misses messages: more than hypertoken.broadcast.repair.max-bytes wait for it.");
+            return;
+        }
+
+        context.Counters.Sent++;
+        Add(to, item);
+    }
+
+    /// <summary>Hands over the items that this node has sent to itself. Returns false if there were none.</summary>
+    public bool ReadOwnItems()
+    {
+        var hadAny = _toSelf.Count > 0;
+        while (_toSelf.TryDequeue(out var item))
+            handler.OnItem(context.Self, item);
+
+        return hadAny;
+    }
+
+    /// <summary>Sends what the turn has brought, and does what is due.</summary>
+    public void Flush()
+    {
+        foreach (var node in _touched)
+        {
+            if (node.IsGone)
+                continue;
+            if (node is { Contact: { } contact, Session.UnsentBytes: > 0, IsSilent: false })
+                context.Output.Connect(contact);
+
+            node.Session!.Flush();
+            NextDeadline = Instant.Min(NextDeadline, node.Session.NextDeadline);
+        }
+
+        _touched.Clear();
+        _full.RemoveWhere(static node => node.IsGone || node.IsSilent || node.Session!.UnsentBytes < FullBytes / 2);
+    }
+
+    /// <summary>Probes, acknowledges, and ends the sessions of nodes that stay silent.</summary>
+    public void Advance()
+    {
+        if (context.Now < NextDeadline)
+            return;
+
+        // Only registrations can pile up beyond the limit for messages.
+        foreach (var node in Nodes.Where(each => each.Session!.SilentFor > context.Repair.Window + Session.SilentAfter || each.Session.UnsentBytes > 4L * (context.Repair.MaxBytes + (64L << 20))).ToArray())
+            Remove(node, hasLeft: false);
+        foreach (var id in _ended.Where(each => each.Value.Until <= context.Now).Select(each => each.Key).ToArray())
+            _ended.Remove(id);
+        foreach (var node in Nodes)
+            node.Session!.Advance();
+
+        NextDeadline = Instant.Max(context.Now + Tick, Instant.EarliestOf(Nodes, static node => node.Session!.NextDeadline));
+    }
+
+    private void Add(TopicNode to, byte[] item)
+    {
+        if (to.Session is not { } session)
+        {
+            _toSelf.Enqueue(item);
+            return;
+        }
+
+        session.Add(item);
+        _touched.Add(to);
+        if (session.UnsentBytes > FullBytes && !session.IsSilent)
+            _full.Add(to);
+    }
+
+    /// <summary>Returns null if the packet belongs to an earlier session of either side.</summary>
+    private TopicNode? NodeOf(PeerId sender, SessionPacket packet)
+    {
+        var node = _nodes.GetValueOrDefault(sender);
+        if (packet.From < node?.Session!.RemoteNumber)
+            return null;
+
+        // The other side has restarted, or has given this one up.
+        if (node is { IsOpen: true } && packet.From > node.Session!.RemoteNumber)
+        {
+            Remove(node, hasLeft: false);
+            node = null;
+        }
+
+        node ??= packet.IsLast ? null : TryAdd(sender);
+        if (node is null || packet.To == 0 || packet.To == node.Session!.Number)
+            return node;
+
+        if (!node.IsOpen && node.Session.SilentFor == TimeSpan.Zero)
+            node.Session.Probe();
+
+        return null;
+    }
+
+    private TopicNode? TryAdd(PeerId id)
+    {
+        if (_nodes.Count >= MaxNodes)
+        {
+            HasOverflowed = true;
+            context.Drop(1, nameof(MaxNodes), $"The network has more than {MaxNodes} nodes. Selective topics are broadcast from now on; groups and registered actors miss the further nodes.");
+            return null;
+        }
+
+        NextDeadline = Instant.Min(NextDeadline, context.Now + Tick);
+        return _nodes[id] = new TopicNode(id, new Session(context, id, ++_lastNumber));
+    }
+
+    private void End(TopicNode node, bool hasLeft)
+    {
+        if (_ended.Count < 10 * MaxNodes)
+            _ended[node.Id] = (node.Life, context.Now + context.Repair.Window);
+
+        Remove(node, hasLeft);
+    }
+
+    private void Remove(TopicNode node, bool hasLeft)
+    {
+        _nodes.Remove(node.Id);
+        node.IsGone = true;
+
+        // A goodbye acknowledges all that has arrived.
+        handler.OnEnded(node, [.. hasLeft ? node.Session!.InFlight : [], .. node.Session!.Unsent]);
+    }
+}
+
+/// <summary>Hears what happens in the sessions of a node.</summary>
+internal interface ISessionHandler
+{
+    /// <summary>The other node has answered for the first time.</summary>
+    void OnOpened(TopicNode node);
+
+    /// <summary>An encoded <see cref="SessionItem"/> has arrived.</summary>
+    void OnItem(TopicNode from, ReadOnlyMemory<byte> item);
+
+    /// <param name="node">The node, which is gone.</param>
+    /// <param name="undelivered">The items that certainly have not reached it.</param>
+    void OnEnded(TopicNode node, IReadOnlyList<byte[]> undelivered);
+}

@@ -1,0 +1,35 @@
+using HyperToken.Overlay.Identity;
+
+namespace HyperToken.Overlay.Topics;
+
+/// <summary>This node, or another one for as long as one session with it lasts.</summary>
+internal sealed class TopicNode(PeerId id, Session? session)
+{
+    public PeerId Id => id;
+
+    /// <summary>Null for this node.</summary>
+    public Session? Session => session;
+
+    /// <summary>The time of its start by its own clock, or 0 until it has answered.</summary>
+    public ulong Life { get; set; }
+
+    public string Name { get; set; } = id.ShortId;
+
+    /// <summary>Its address in a cluster, or empty.</summary>
+    public string Member { get; set; } = "";
+
+    /// <summary>Whether this node's cluster has listed it. Only then does its absence from that list mean that it is gone.</summary>
+    public bool WasMember { get; set; }
+
+    /// <summary>Null until its hello has arrived.</summary>
+    public Contact? Contact { get; set; }
+
+    /// <summary>The last sync that it has answered.</summary>
+    public ulong Synced { get; set; }
+
+    public bool IsGone { get; set; }
+
+    public bool IsOpen => Life > 0 && !IsGone;
+
+    public bool IsSilent => session?.IsSilent == true;
+}

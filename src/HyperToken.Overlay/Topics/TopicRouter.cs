@@ -1,0 +1,271 @@
+using Google.Protobuf;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Topics;
+
+/// <summary>
+/// Gets objects to the nodes that listen, and to no others: selective topics, registered actors and groups. It is silent until the
+/// application or another node starts it, so networks that only broadcast pay nothing. Inputs only note what has happened; the host calls
+/// <see cref="Advance"/> after one or many of them.
+/// </summary>
+internal sealed class TopicRouter : ISessionHandler
+{
+    /// <summary>How long a member of a cluster waits for its first session, before it concludes that the others have none.</summary>
+    private static readonly TimeSpan AloneAfter = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
+
+    private readonly TopicContext _context;
+    private readonly SessionTable _sessions;
+    private readonly RegistryExchange _exchange;
+    private readonly Outbox _outbox;
+    private Instant _joinedAt = Instant.Never;
+    private bool _expectsOthers;
+    private bool _hasLeft;
+    private long _turn;
+
+    public TopicRouter(TopicContext context)
+    {
+        _context = context;
+        _sessions = new SessionTable(context, this);
+        Registry = new Registry(context);
+        _exchange = new RegistryExchange(context, _sessions, Registry);
+        _outbox = new Outbox(context, _sessions, Registry);
+        Groups = new GroupTable(context, _sessions, Registry, _exchange);
+        Members = new GroupMembers(context, _sessions, Registry);
+    }
+
+    public Registry Registry { get; }
+
+    public GroupTable Groups { get; }
+
+    public GroupMembers Members { get; }
+
+    public bool IsStarted { get; private set; }
+
+    /// <summary>Whether it has heard the registrations of the nodes that it found at its start. Until then, publishers and groups wait.</summary>
+    public bool IsReady { get; private set; }
+
+    /// <inheritdoc cref="SessionTable.HasRoom"/>
+    public bool HasRoom => _sessions.HasRoom;
+
+    /// <inheritdoc cref="SessionTable.HasOverflowed"/>
+    public bool HasOverflowed => _sessions.HasOverflowed;
+
+    /// <summary>The other nodes that have answered.</summary>
+    public IEnumerable<TopicNode> Nodes => _sessions.Nodes.Where(node => node.IsOpen);
+
+    /// <summary>Whether all nodes that answer have everything that was sent to them.</summary>
+    public bool IsAllAcknowledged => _sessions.Nodes.All(node => node.IsSilent || (node.IsOpen && node.Session!.IsIdle));
+
+    public Instant NextDeadline => !IsStarted || _hasLeft ? Instant.Never : Instant.EarliestOf(
+        _sessions.NextDeadline, _outbox.NextDeadline + AloneAfter, !IsReady || _exchange.IsWaiting || Groups.Count > 0 ? _context.Now + Tick : Instant.Never);
+
+    /// <summary>Has it take part from now on. The host then reports the peer's neighbours.</summary>
+    public void Start() => IsStarted = true;
+
+    /// <summary>Notes that the peer has looked for its network, and whether a cluster has other members.</summary>
+    public void OnJoined(bool expectsOthers) => (_joinedAt, _expectsOthers) = (Instant.Min(_joinedAt, _context.Now), expectsOthers);
+
+    /// <summary>Notes a neighbour that knows sessions.</summary>
+    public void OnNeighbour(PeerId id, bool isNewLink)
+    {
+        if (IsStarted && !_hasLeft && isNewLink)
+            _sessions.OnLinkOpened(id);
+        else if (IsStarted && !_hasLeft)
+            _sessions.Greet(id);
+    }
+
+    /// <summary>Sets the other members of the cluster, reachable or not. Call it only while this node is a member itself.</summary>
+    public void OnMembers(IReadOnlyCollection<string> members) => _sessions.OnMembers(members);
+
+    public void OnPacket(PeerId from, SessionPacket packet)
+    {
+        if (_hasLeft || packet.Life == 0)
+            return;
+
+        Start();
+        _sessions.OnPacket(from, packet);
+    }
+
+    /// <inheritdoc cref="RegistryExchange.Register"/>
+    public void Register(Registration registration, int count)
+    {
+        _exchange.Register(registration, count);
+        if (registration.Kind == RegistrationKind.Member && count > 0)
+            Groups.Join(registration.Name, registration.Label);
+    }
+
+    /// <summary>Calls back when all nodes that answer know this node's registrations so far, and this node knows theirs.</summary>
+    public void AfterSync(Action then)
+    {
+        if (IsStarted && !_hasLeft)
+            _exchange.AfterSync(then);
+        else
+            then();
+    }
+
+    /// <inheritdoc cref="Outbox.Publish"/>
+    public (int Nodes, bool NeedsBroadcast) Publish(string topic, ReadOnlyMemory<byte> payload, bool isBroadcastAnyway) => _outbox.Publish(topic, payload, isBroadcastAnyway);
+
+    /// <summary>Sends a message to the nodes with a registration in turn. Returns the node, or null if there is none. If it is this one, the host delivers.</summary>
+    public TopicNode? SendToOne(Registration to, ReadOnlyMemory<byte> payload, bool prefersOwn)
+    {
+        var chosen = Registry.Like(to.Kind, to.Name, to.Label).MinBy(each => (!prefersOwn || each.Node != _context.Self, each.Node.IsSilent, each.LastTurn));
+        chosen?.LastTurn = ++_turn;
+        if (chosen is not null && chosen.Node != _context.Self)
+            _sessions.Offer(chosen.Node, ItemOf(to, payload, isForAll: false));
+
+        return chosen?.Node;
+    }
+
+    /// <summary>Sends a message to all other nodes with a registration, and returns their number.</summary>
+    public int SendToAll(Registration to, ReadOnlyMemory<byte> payload)
+    {
+        var (item, others) = (ItemOf(to, payload, isForAll: true), Registry.Like(to.Kind, to.Name, to.Label).Where(each => each.Node != _context.Self).ToArray());
+        foreach (var other in others)
+            _sessions.Offer(other.Node, item);
+
+        return others.Length;
+    }
+
+    /// <summary>Asks for the acknowledgements that would otherwise wait a moment.</summary>
+    public void Hurry()
+    {
+        _sessions.Flush();
+        foreach (var node in Nodes.Where(each => !each.Session!.IsIdle))
+            node.Session!.Probe();
+    }
+
+    /// <summary>Says goodbye, and ignores the others from then on.</summary>
+    public void Leave()
+    {
+        foreach (var node in Nodes.Where(each => !_hasLeft))
+            node.Session!.SayGoodbye();
+
+        _hasLeft = true;
+    }
+
+    /// <summary>Does everything that the inputs have made possible, and everything that is due.</summary>
+    public void Advance()
+    {
+        if (!IsStarted || _hasLeft)
+            return;
+
+        _sessions.Advance();
+        _outbox.Expire();
+        IsReady = IsReady || (_joinedAt != Instant.Never && _exchange.IsSynced(1) && (!_expectsOthers || Nodes.Any() || _context.Now >= _joinedAt + AloneAfter));
+        _exchange.Advance();
+        do
+        {
+            if (IsReady)
+                Groups.Advance();
+        }
+        while (_sessions.ReadOwnItems());
+
+        _exchange.Flush();
+        _sessions.Flush();
+    }
+
+    void ISessionHandler.OnOpened(TopicNode node) => _exchange.OnOpened(node);
+
+    void ISessionHandler.OnItem(TopicNode from, ReadOnlyMemory<byte> item)
+    {
+        // Nearly all items are messages, which the generated parser would copy once more.
+        var rest = item;
+        if (ProtobufReader.TryReadField(ref rest, out var field, out _, out var payload) && field == SessionItem.MessageFieldNumber)
+        {
+            if (Read(from, payload.Span) is { } message)
+                _context.Output.Deliver(message);
+        }
+        else
+        {
+            OnItem(from, ProtobufReader.TryParse(SessionItem.Parser, item.Span));
+        }
+    }
+
+    void ISessionHandler.OnEnded(TopicNode node, IReadOnlyList<byte[]> undelivered)
+    {
+        Registry.Remove(node);
+        var items = undelivered.Select(item => SessionItem.Parser.ParseFrom(item)).ToArray();
+        foreach (var sent in items.Select(item => item.Sent).Where(each => each is { IsForAll: false }))
+            SendElsewhere(node, sent);
+        foreach (var task in items.Select(item => item.Task).Where(each => each is not null))
+            Groups.OnResult(node, new GroupTaskResult { Number = task.Number });
+
+        // A node that has left wanted no more.
+        if (node.IsSilent && items.Count(item => item is { SaysCase: SessionItem.SaysOneofCase.Message } or { Sent.IsForAll: true }) is > 0 and var lost)
+            _context.Drop(lost, $"gone {node.Name}", $"Node {node.Name} is gone, and did not get {lost} messages that waited for it.");
+    }
+
+    private static byte[] ItemOf(Registration to, ReadOnlyMemory<byte> payload, bool isForAll) =>
+        new SessionItem { Sent = new SentMessage { To = to.ToMessage(), IsForAll = isForAll, Message = UnsafeByteOperations.UnsafeWrap(payload) } }.ToByteArray();
+
+    /// <summary>Items of later versions are skipped.</summary>
+    private void OnItem(TopicNode from, SessionItem? item)
+    {
+        switch (item)
+        {
+            case null:
+                DropMalformed(from);
+                break;
+            case { Hello: { } hello }:
+                _exchange.OnHello(from, hello);
+                break;
+            case { Registrations: { } list }:
+                _outbox.CatchUp(from, _exchange.OnRegistrations(from, list));
+                break;
+            case { Sync: > 0 }:
+                _exchange.OnSync(from, item.Sync);
+                break;
+            case { Synced: > 0 }:
+                from.Synced = item.Synced;
+                break;
+            case { Sent: { } sent } when Registry.Find(_context.Self, Registration.Of(sent.To)) is not null:
+                Deliver(from, sent);
+                break;
+            case { Sent: { IsForAll: false } sent }:
+                SendElsewhere(from, sent);
+                break;
+            case { Task: { } task }:
+                // A result must not overtake the news that the member is gone, or the dispatcher would choose it again.
+                _exchange.Flush();
+                Members.OnTask(from, task, Read(from, task.Message.Span));
+                break;
+            case { Result: { } result }:
+                Groups.OnResult(from, result);
+                break;
+        }
+    }
+
+    /// <summary>Finds another receiver for a message whose actor or node is gone.</summary>
+    private void SendElsewhere(TopicNode from, SentMessage sent)
+    {
+        // The next node must know that this one has no such actor any more, or it might send the message back.
+        _exchange.Flush();
+        var chosen = SendToOne(Registration.Of(sent.To), sent.Message.Memory, prefersOwn: true);
+        if (chosen is null)
+            _context.Drop(1, nameof(SendElsewhere), "A message was sent to an actor that has stopped meanwhile, and no other one has its name.");
+        else if (chosen == _context.Self)
+            Deliver(from, sent);
+    }
+
+    private void Deliver(TopicNode from, SentMessage sent)
+    {
+        if (Read(from, sent.Message.Span) is { } message)
+            _context.Output.Deliver(message, Registration.Of(sent.To), sent.IsForAll);
+    }
+
+    private TopicMessage? Read(TopicNode from, ReadOnlySpan<byte> payload)
+    {
+        var message = payload.Length > _context.Peer.Broadcast.MaxPayloadBytes ? null : TopicMessage.TryRead(payload);
+        if (message is null)
+            DropMalformed(from);
+
+        return message;
+    }
+
+    private void DropMalformed(TopicNode from) =>
+        _context.Drop(1, nameof(DropMalformed), $"Node {from.Name} has sent a message that is malformed, or longer than hypertoken.broadcast.max-payload.");
+}
