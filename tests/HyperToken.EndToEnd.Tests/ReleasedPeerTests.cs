@@ -2,8 +2,13 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Akka.Actor;
+using Akka.Configuration;
+using Akka.Streams;
+using Akka.Streams.Dsl;
+using HyperToken.Configuration;
 using HyperToken.Inspection;
 using HyperToken.Overlay.Identity;
+using HyperToken.Topics;
 using Xunit.Abstractions;
 
 namespace HyperToken.EndToEnd.Tests;
@@ -109,6 +114,31 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
         await Patience.UntilAsync(async () => await CarriersAsync(second) is ["akkaRemote none", "tcp tls1.3"], () => "today's members do not link directly");
 
         string[] Member(int number) => [.. Listen, "--cluster", $"127.0.0.1:{port + number}", "--cluster-seed", $"127.0.0.1:{port}"];
+    }
+
+    [ReleasedFact]
+    public async Task A_selective_topic_should_be_broadcast_for_a_released_peer_and_arrive_once_behind_it()
+    {
+        var released = Start(ReleasedPrograms.BeforePacks, Listen);
+        using var system = ActorSystem.Create("leaves", $"{await OnlyLinkToAsync(released)}\nhypertoken.link.handshake-timeout = 30 s\nakka.loglevel = WARNING");
+        var publisher = await JoinAsync(HyperTokenSettings.Create(ConfigurationFactory.ParseString("hypertoken.topics.selective = [tea]").WithFallback(system.Settings.Config)));
+        var subscriber = await JoinAsync(settings: null);
+        var (subscribed, heard) = subscriber.AsSource<int>("tea", 100, OverflowStrategy.Fail).Take(20).ToMaterialized(Sink.Seq<int>(), Keep.Both).Run(system);
+        await subscribed;
+
+        for (var number = 0; number < 20; number++)
+            await publisher.PublishAsync("tea", number);
+
+        Assert.Equal(Enumerable.Range(0, 20), await heard.WaitAsync(Patience.Limit));
+        await Patience.UntilAsync(async () => await CounterAsync(released, "payload_received") >= 20, () => "the released peer lacks broadcasts");
+        await system.Terminate();
+
+        async Task<HyperTokenTopics> JoinAsync(HyperTokenSettings? settings)
+        {
+            var leaf = await system.HyperToken().StartPeerAsync(new PeerOptions { Keys = KeyPair.Generate(), Settings = settings });
+            await leaf.JoinAsync(await leaf.IntroduceAsync(await ReportedAsync(released, "address")));
+            return await HyperTokenTopics.StartAsync(leaf);
+        }
     }
 
     public void Dispose()

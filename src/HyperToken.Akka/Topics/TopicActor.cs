@@ -126,8 +126,16 @@ internal sealed partial class TopicActor : UntypedActor, IWithTimers
         {
             if (body.Target is not null)
                 continue;
-            if (Subscriptions.IsWantedAtOnce && TopicMessage.TryReadForSubscribers(body) is { } arrived)
+
+            if (TopicMessage.IsOfSelectiveTopic(body))
+            {
+                Router.OnSelectiveBroadcast(body.Origin);
+                Wake();
+            }
+            else if (Subscriptions.IsWantedAtOnce && TopicMessage.TryRead(body) is { } arrived)
+            {
                 Subscriptions.Deliver(arrived, TopicDelivery.AtOnce);
+            }
 
             _inbox.Hear(body, Now, _deliverInOrder);
         }

@@ -41,6 +41,19 @@ public sealed record TopicMessage(string Topic, int SerializerId, string Manifes
         && ProtobufReader.TryReadField(ref payload, out var field, out _, out var name)
         && field == TopicPayload.TopicFieldNumber && name.Span.SequenceEqual(topic);
 
+    /// <summary>Whether a broadcast carries a message that <see cref="IsSelective"/>. It copies nothing.</summary>
+    internal static bool IsOfSelectiveTopic(EnvelopeBody broadcast)
+    {
+        var payload = broadcast is { Type: MessageType, ClientId: null } ? broadcast.Payload : default;
+        while (ProtobufReader.TryReadField(ref payload, out var field, out var number, out _))
+        {
+            if (field == TopicPayload.IsSelectiveFieldNumber)
+                return number != 0;
+        }
+
+        return false;
+    }
+
     /// <summary>Reads a broadcast. Returns null if it carries something else, or is malformed.</summary>
     public static TopicMessage? TryRead(EnvelopeBody broadcast)
     {

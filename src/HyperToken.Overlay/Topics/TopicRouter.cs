@@ -77,6 +77,13 @@ internal sealed class TopicRouter : ISessionHandler
             _sessions.Greet(id);
     }
 
+    /// <summary>Greets a node that has broadcast a selective topic. If only older peers lie between the two, nobody has introduced them.</summary>
+    public void OnSelectiveBroadcast(PeerId origin)
+    {
+        Start();
+        OnNeighbour(origin, isNewLink: false);
+    }
+
     /// <summary>Sets the other members of the cluster, reachable or not. Call it only while this node is a member itself.</summary>
     public void OnMembers(IReadOnlyCollection<string> members) => _sessions.OnMembers(members);
 
@@ -187,6 +194,9 @@ internal sealed class TopicRouter : ISessionHandler
 
     void ISessionHandler.OnEnded(TopicNode node, IReadOnlyList<byte[]> undelivered)
     {
+        if (node.Life == 0)
+            _context.Output.Warn(nameof(node.Life), $"Peer {node.Name} has never answered, so it gets no selective topics. If it still runs and is a leaf, set hypertoken.strategy = hybrid.");
+
         Registry.Remove(node);
         var items = undelivered.Select(item => SessionItem.Parser.ParseFrom(item)).ToArray();
         foreach (var sent in items.Select(item => item.Sent).Where(each => each is { IsForAll: false }))

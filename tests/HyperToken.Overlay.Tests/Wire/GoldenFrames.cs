@@ -133,6 +133,9 @@ internal static class GoldenFrames
         [FrameKind.Log] = (
             new LogFrame(new() { Request = 300, ListHeads = new() { After = 7, HasFile = true, Node = "a" } }),
             "012408ac021207080710011a0161"),
+        [FrameKind.Session] = (
+            new SessionFrame(new() { Life = 300, From = 301, To = 7, Clock = 5, Sent = 2, Received = 1, IsProbe = true }),
+            "012508ac0210ad0218072005280230014001"),
     };
 
     public static TheoryData<FrameKind> Kinds => [.. All.Keys];
