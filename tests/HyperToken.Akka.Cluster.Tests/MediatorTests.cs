@@ -53,6 +53,38 @@ public sealed class MediatorTests
             Assert.Equal($"{i}{padding}", await other.NextAsync());
     }
 
+    [Fact]
+    public async Task Subscribing_publishing_and_leaving_should_happen_in_the_order_of_telling()
+    {
+        await using var one = await Node.StartAsync("off", seed: null);
+        await using var other = await Node.StartAsync("off", one);
+        for (var i = 0; i < 50; i++)
+        {
+            var subscribe = new Subscribe("news", one.Listener);
+            one.Mediator.Tell(subscribe, one.Listener);
+            one.Mediator.Tell(new PublishWithAck("news", $"first {i}", Patience.Limit), ActorRefs.Nobody);
+            one.Mediator.Tell(new Publish("news", $"second {i}"));
+            await one.AskAsync(new Unsubscribe("news", one.Listener));
+
+            Assert.Equal([new SubscribeAck(subscribe), $"first {i}", $"second {i}"], [await one.NextAsync(), await one.NextAsync(), await one.NextAsync()]);
+        }
+    }
+
+    [Theory]
+    [InlineData("chat", false)]
+    [InlineData("other", true)]
+    public async Task The_extension_should_start_a_mediator_only_on_nodes_with_the_role(string role, bool isTerminated)
+    {
+        await using var node = await Node.StartAsync("off", seed: null, $"""
+            akka.extensions = ["HyperToken.Clustering.HyperTokenPubSubExtensionProvider, HyperToken.Akka.Cluster"]
+            akka.cluster.pub-sub.role = chat
+            akka.cluster.roles = [{role}]
+            """);
+
+        Assert.Equal((isTerminated, isTerminated), (HyperTokenPubSub.Get(node.System).IsTerminated, node.Mediator.Equals(node.System.DeadLetters)));
+        Assert.True(isTerminated || await node.AskAsync(new Subscribe("news", node.Listener)) is SubscribeAck);
+    }
+
     private static async Task CheckDeliveriesAsync(Node from, Node to)
     {
         from.Mediator.Tell(new Publish("news", "for all"), from.Listener);
@@ -109,12 +141,13 @@ public sealed class MediatorTests
 
         public int? Port => Cluster.Get(system).SelfAddress.Port;
 
-        public static async Task<Node> StartAsync(string use, Node? seed)
+        public static async Task<Node> StartAsync(string use, Node? seed, string settings = "")
         {
             var system = ActorSystem.Create("shop", $$"""
                 {{ClusterNode.Config}}
                 akka.cluster.pub-sub { gossip-interval = 100 ms, buffered-messages.timeout-check-interval = 100 ms }
                 hypertoken.topics.distributed-pub-sub = {{(use == Original ? "off" : use)}}
+                {{settings}}
                 """);
             await Cluster.Get(system).JoinAsync(Cluster.Get(seed?.System ?? system).SelfAddress).WaitAsync(Patience.Limit);
             return new Node(system, use);
@@ -136,7 +169,7 @@ public sealed class MediatorTests
                 while (message is AllDeadLetters letter)
                     message = letter.Message;
 
-                if (message is string or Publish)
+                if (message is string or Publish or SubscribeAck)
                     node._heard.Writer.TryWrite(message);
             }
         }

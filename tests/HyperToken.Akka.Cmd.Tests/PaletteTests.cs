@@ -40,7 +40,7 @@ public sealed class PaletteTests : IAsyncLifetime
     [InlineData("roles", "\nsupernodes: 0\n")]
     [InlineData("stats", "\ncounters:\n")]
     [InlineData("log", "\nsubscriptions: 0\n")]
-    [InlineData("topics", "\nsubscribers: 0\n")]
+    [InlineData("topics", "\nsubscribers: 0")]
     public async Task A_command_should_show_what_the_named_peer_knows(string command, string expected)
     {
         await _pbm.StartPeersAsync(3);

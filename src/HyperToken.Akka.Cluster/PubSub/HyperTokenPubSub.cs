@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Cluster;
 using Akka.Cluster.Tools.PublishSubscribe;
 
 namespace HyperToken.Clustering;
@@ -13,17 +14,28 @@ namespace HyperToken.Clustering;
 /// </code></example>
 public sealed class HyperTokenPubSub : IExtension
 {
-    private HyperTokenPubSub(ExtendedActorSystem system)
+    private readonly ActorSystem _system;
+    private readonly IActorRef? _mediator;
+
+    internal HyperTokenPubSub(ExtendedActorSystem system)
     {
+        _system = system;
         ClusterPeer.CheckIsNode(system);
         system.Settings.InjectTopLevelFallback(DistributedPubSub.DefaultConfig());
         var settings = DistributedPubSubSettings.Create(system);
-        var topics = ClusterPeer.FindOrStartAsync(system, new ClusterPeerOptions { Role = string.IsNullOrEmpty(settings.Role) ? null : settings.Role });
-        Mediator = system.SystemActorOf(Props.Create<Mediator>(topics, settings, system.HyperToken().Settings.DistributedPubSub).WithDeploy(Deploy.Local), "hypertoken-mediator");
+        var role = string.IsNullOrEmpty(settings.Role) ? null : settings.Role;
+        if (role is not null && !Cluster.Get(system).SelfRoles.Contains(role))
+            return;
+
+        var peer = ClusterPeer.FindOrStartAsync(system, new ClusterPeerOptions { Role = role });
+        _mediator = system.SystemActorOf(Props.Create<Mediator>(peer, settings, system.HyperToken().Settings.DistributedPubSub).WithDeploy(Deploy.Local), "hypertoken-mediator");
     }
 
     /// <summary>The actor that takes <see cref="Publish"/>, <see cref="Subscribe"/>, <see cref="Send"/> and the other messages of DistributedPubSub.</summary>
-    public IActorRef Mediator { get; }
+    public IActorRef Mediator => IsTerminated ? _system.DeadLetters : _mediator!;
+
+    /// <summary>Whether this node has left its cluster, or lacks the role in <c>akka.cluster.pub-sub.role</c>. Messages to its mediator are dead letters.</summary>
+    public bool IsTerminated => _mediator is null || Cluster.Get(_system).IsTerminated;
 
     /// <summary>Returns the extension of a node. It starts the node's peer if none runs, so call it after <c>WithHyperToken</c> if you use that.</summary>
     /// <exception cref="InvalidOperationException">The actor system is no node of a cluster.</exception>
@@ -31,11 +43,17 @@ public sealed class HyperTokenPubSub : IExtension
     public static HyperTokenPubSub Get(ActorSystem system)
     {
         ArgumentNullException.ThrowIfNull(system);
-        return system.WithExtension<HyperTokenPubSub, Provider>();
+        return system.WithExtension<HyperTokenPubSub, HyperTokenPubSubExtensionProvider>();
     }
+}
 
-    private sealed class Provider : ExtensionIdProvider<HyperTokenPubSub>
+/// <summary>Starts the mediator with the actor system, if <c>akka.extensions</c> names it.</summary>
+public sealed class HyperTokenPubSubExtensionProvider : ExtensionIdProvider<HyperTokenPubSub>
+{
+    /// <inheritdoc/>
+    public override HyperTokenPubSub CreateExtension(ExtendedActorSystem system)
     {
-        public override HyperTokenPubSub CreateExtension(ExtendedActorSystem system) => new(system);
+        ArgumentNullException.ThrowIfNull(system);
+        return new HyperTokenPubSub(system);
     }
 }

@@ -30,6 +30,8 @@ internal sealed class Mediator(Task<ClusterPeer> starting, DistributedPubSubSett
 
     private bool RoutesToAll => settings.RoutingLogic is BroadcastRoutingLogic;
 
+    private Route GroupRoute => RoutesToAll ? Route.AllOfEachQueue : Route.OneOfEachQueue;
+
     protected override void PreStart() => Self.Tell(new Start());
 
     protected override void OnReceive(object message)
@@ -57,7 +59,8 @@ internal sealed class Mediator(Task<ClusterPeer> starting, DistributedPubSubSett
         try
         {
             _topics ??= (await starting).Topics;
-            _patient ??= new PatientPublisher(_topics, settings.MaxBufferedMessagePerTopic, (publish, sender) => RouteAsync(publish, RouteOf(publish.SendOneMessageToEachGroup), publish.Topic, sender));
+            _patient ??= new PatientPublisher(settings.MaxBufferedMessagePerTopic, (publish, sender) =>
+                TryRouteAsync(publish, publish.SendOneMessageToEachGroup ? GroupRoute : Route.TopicIfHeard, publish.Topic, sender));
         }
         catch (Exception failure)
         {
@@ -73,10 +76,10 @@ internal sealed class Mediator(Task<ClusterPeer> starting, DistributedPubSubSett
         switch (message)
         {
             case Publish publish:
-                Await(RouteAsync(publish, RouteOf(publish.SendOneMessageToEachGroup), publish.Topic, sender));
+                Await(RouteAsync(publish, publish.SendOneMessageToEachGroup ? GroupRoute : Route.Topic, publish.Topic, sender));
                 break;
             case PublishWithAck publish:
-                _patient.Publish(publish, sender);
+                Await(_patient.PublishAsync(publish, sender));
                 break;
             case Send send:
                 Await(RouteAsync(send, send.LocalAffinity ? Route.OwnActorOrOne : RoutesToAll ? Route.AllActors : Route.OneActor, send.Path, sender));
@@ -85,11 +88,19 @@ internal sealed class Mediator(Task<ClusterPeer> starting, DistributedPubSubSett
                 Await(RouteAsync(send, send.ExcludeSelf ? Route.OtherNodesActors : Route.AllActors, send.Path, sender));
                 break;
             case Subscribe subscribe:
-                Answer(sender, Task.WhenAll(AddAsync(RegistrationOf(subscribe.Topic, subscribe.Group), subscribe.Ref), AlsoAskOriginalAsync(subscribe)), new SubscribeAck(subscribe));
+                _topics.Tell(new TopicActor.Subscribe(RegistrationOf(subscribe.Topic, subscribe.Group), subscribe.Ref)
+                {
+                    StartsRouter = true,
+                    Acknowledgement = (new SubscribeAck(subscribe), sender, Self),
+                });
+                _original.Tell(subscribe, ActorRefs.Nobody);
+                break;
+            case Unsubscribe or Remove when _open.Count > 0:
+                ActorTaskScheduler.RunTask(() => TranslateAfterOpenAsync(message, sender));
                 break;
             case Unsubscribe unsubscribe:
                 _original.Tell(unsubscribe, ActorRefs.Nobody);
-                Answer(sender, _topics.RemoveAsync(RegistrationOf(unsubscribe.Topic, unsubscribe.Group), unsubscribe.Ref), new UnsubscribeAck(unsubscribe));
+                _ = _topics.RemoveAsync(RegistrationOf(unsubscribe.Topic, unsubscribe.Group), unsubscribe.Ref).PipeTo(sender, Self, success: () => new UnsubscribeAck(unsubscribe));
                 break;
             case Put { Ref.Path.Address.HasGlobalScope: true } put:
                 _log.Warning("A registered actor must be local: {Actor}", put.Ref);
@@ -119,30 +130,32 @@ internal sealed class Mediator(Task<ClusterPeer> starting, DistributedPubSubSett
         }
     }
 
-    private Route RouteOf(bool isForGroups) => !isForGroups ? Route.Topic : RoutesToAll ? Route.AllOfEachQueue : Route.OneOfEachQueue;
+    /// <summary>A receiver that leaves still gets the objects that were told to the mediator before.</summary>
+    private async Task TranslateAfterOpenAsync(object message, IActorRef sender)
+    {
+        await Task.WhenAll(_open);
+        _open.Clear();
+        Translate(message, sender);
+    }
 
-    private Task AddAsync(Registration to, IActorRef subscriber) => _topics.RequestAsync(new TopicActor.Subscribe(to, subscriber) { StartsRouter = true });
+    private async Task RouteAsync(IWrappedMessage command, Route route, string name, IActorRef sender)
+    {
+        if (await TryRouteAsync(command, route, name, sender).ConfigureAwait(false) == 0 && settings.SendToDeadLettersWhenNoSubscribers)
+            _deadLetters.Tell(new DeadLetter(command, sender, _self), sender);
+    }
 
-    private Task AlsoAskOriginalAsync(Subscribe subscribe) => _original.IsNobody() ? Task.CompletedTask : _original.Ask(subscribe, _topics.Peer.Settings.AskTimeout);
-
-    private void Answer(IActorRef sender, Task request, object answer) => _ = request.PipeTo(sender, Self, success: () => answer);
-
-    /// <summary>Returns whether the object is on its way. Any thread may call it.</summary>
-    private async Task<bool> RouteAsync(IWrappedMessage command, Route route, string name, IActorRef sender)
+    /// <summary>Returns the number of nodes that get the object, or null after a failure. Any thread may call it.</summary>
+    private async Task<int?> TryRouteAsync(IWrappedMessage command, Route route, string name, IActorRef sender)
     {
         try
         {
-            var receivers = await _topics.RouteAsync(route, name, command.Message, sender.Equals(_deadLetters) ? null : sender).ConfigureAwait(false);
-            if (receivers == 0 && settings.SendToDeadLettersWhenNoSubscribers)
-                _deadLetters.Tell(new DeadLetter(command, sender, _self), sender);
-
-            return receivers > 0;
+            return await _topics.RouteAsync(route, name, command.Message, sender.Equals(_deadLetters) ? null : sender).ConfigureAwait(false);
         }
         catch (Exception failure)
         {
             _topics.Peer.Extension.Limits.WarnOf($"mediator {failure.GetType()}", $"A {command.Message?.GetType()} for '{name}' is a dead letter: {failure.Message}");
             _deadLetters.Tell(new DeadLetter(command, sender, _self), sender);
-            return false;
+            return null;
         }
     }
 

@@ -1,76 +1,81 @@
 using Akka.Actor;
 using Akka.Cluster.Tools.PublishSubscribe;
-using HyperToken.Topics;
 
 namespace HyperToken.Clustering;
 
 /// <summary>Carries out <see cref="PublishWithAck"/>: it holds an object until its topic has a subscriber, and tells the sender the outcome.</summary>
-/// <param name="topics">Knows the subscribers.</param>
 /// <param name="maxWaiting">The most objects that may wait for one topic.</param>
-/// <param name="route">Sends an object, and returns whether it is on its way.</param>
-internal sealed class PatientPublisher(HyperTokenTopics topics, int maxWaiting, Func<PublishWithAck, IActorRef, Task<bool>> route)
+/// <param name="route">Sends an object if somebody listens. Returns the number of nodes that get it, or null if it cannot be sent at all.</param>
+internal sealed class PatientPublisher(int maxWaiting, Func<PublishWithAck, IActorRef, Task<int?>> route)
 {
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<string, List<Waiting>> _waiting = [];
+    private readonly Dictionary<(string Topic, bool IsForGroups), List<Waiting>> _waiting = [];
 
-    public void Publish(PublishWithAck publish, IActorRef sender)
+    /// <summary>The task ends when the object is on its way, or has begun to wait.</summary>
+    public async Task PublishAsync(PublishWithAck publish, IActorRef sender)
+    {
+        var waiting = new Waiting(publish, sender, Environment.TickCount64);
+        if (TryJoinQueue(waiting) || await TrySendAsync(waiting).ConfigureAwait(false))
+            return;
+
+        lock (_lock)
+        {
+            if (!TryJoinQueue(waiting))
+                _ = WorkOffAsync(waiting.Key, _waiting[waiting.Key] = [waiting]);
+        }
+    }
+
+    private bool TryJoinQueue(Waiting waiting)
     {
         lock (_lock)
         {
-            if (_waiting.TryGetValue(publish.Topic, out var waiting))
-            {
-                waiting.Add(new Waiting(publish, sender, Environment.TickCount64));
-                return;
-            }
-
-            _waiting.Add(publish.Topic, [new Waiting(publish, sender, Environment.TickCount64)]);
+            _waiting.GetValueOrDefault(waiting.Key)?.Add(waiting);
+            return _waiting.ContainsKey(waiting.Key);
         }
-
-        _ = WorkOffAsync(publish.Topic);
     }
 
-    private async Task WorkOffAsync(string topic)
+    /// <summary>Returns false if nobody listens.</summary>
+    private async Task<bool> TrySendAsync(Waiting waiting)
     {
-        try
+        var receivers = await route(waiting.Publish, waiting.Sender).ConfigureAwait(false);
+        if (receivers != 0)
+            waiting.Answer(receivers is null ? PublishFailReason.MediatorShuttingDown : null);
+
+        return receivers != 0;
+    }
+
+    private async Task WorkOffAsync((string, bool) key, List<Waiting> queue)
+    {
+        for (var isSent = false; ;)
         {
-            while (true)
+            if (!isSent)
+                await Task.Delay(RetryInterval).ConfigureAwait(false);
+
+            Waiting oldest;
+            lock (_lock)
             {
-                var subscribers = await topics.SubscribersAsync(topic).ConfigureAwait(false);
-                var (heard, failed, isLast) = Take(topic, publish => subscribers.Any(each => !publish.SendOneMessageToEachGroup || each.Group is not null));
-                failed.ForEach(each => each.Answer(PublishFailReason.Timeout));
-                heard.ForEach(each => _ = RouteAsync(each));
-                if (isLast)
+                if (isSent)
+                    queue.RemoveAt(0);
+                else
+                    FailOverdue(queue);
+                if (queue.Count == 0 && _waiting.Remove(key))
                     return;
 
-                await Task.Delay(LookInterval).ConfigureAwait(false);
+                oldest = queue[0];
             }
-        }
-        catch (Exception stopped) when (stopped is PeerUnavailableException or AskTimeoutException or ArgumentException)
-        {
-            var (rest, _, _) = Take(topic, static _ => true);
-            rest.ForEach(each => each.Answer(PublishFailReason.MediatorShuttingDown));
+
+            isSent = await TrySendAsync(oldest).ConfigureAwait(false);
         }
     }
 
-    private async Task RouteAsync(Waiting waiting) =>
-        waiting.Answer(await route(waiting.Publish, waiting.Sender).ConfigureAwait(false) ? null : PublishFailReason.Timeout);
-
-    /// <summary>Takes the objects that have subscribers now, and those that cannot wait any longer.</summary>
-    private (List<Waiting> Heard, List<Waiting> Failed, bool IsLast) Take(string topic, Func<PublishWithAck, bool> isHeard)
+    private void FailOverdue(List<Waiting> queue)
     {
-        lock (_lock)
-        {
-            var all = _waiting[topic].ToLookup(each => isHeard(each.Publish));
-            var rest = all[false].Where(each => !each.IsOverdue).TakeLast(maxWaiting).ToList();
-            if (rest.Count == 0)
-                _waiting.Remove(topic);
-            else
-                _waiting[topic] = rest;
-
-            return ([.. all[true]], [.. all[false].Except(rest)], rest.Count == 0);
-        }
+        var failed = queue.Where((each, index) => each.IsOverdue || index < queue.Count - maxWaiting).ToHashSet();
+        queue.RemoveAll(failed.Contains);
+        foreach (var each in failed)
+            each.Answer(PublishFailReason.Timeout);
     }
 
     private sealed class Waiting(PublishWithAck publish, IActorRef sender, long since)
@@ -78,6 +83,8 @@ internal sealed class PatientPublisher(HyperTokenTopics topics, int maxWaiting, 
         public PublishWithAck Publish => publish;
 
         public IActorRef Sender => sender;
+
+        public (string, bool) Key => (publish.Topic, publish.SendOneMessageToEachGroup);
 
         public bool IsOverdue => Environment.TickCount64 - since > publish.Timeout.TotalMilliseconds;
 

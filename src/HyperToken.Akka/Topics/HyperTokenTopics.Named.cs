@@ -95,7 +95,7 @@ public sealed partial class HyperTokenTopics
 
         public bool Wants(EnvelopeBody message) => TopicMessage.IsOf(_name, message);
 
-        public Task RegisterAsync(string name, LogSubscriber subscriber) => host.Peer.Memory.Topics.AskUnlessStoppedAsync(Change(name, subscriber, runs: true), way: default);
+        public Task RegisterAsync(string name, LogSubscriber subscriber) => host.Peer.Memory.Topics.AskUnlessStoppedAsync(Change(name, subscriber, runs: true), extraWait: default);
 
         public void Unregister(string name, LogSubscriber subscriber) => host.Actor.Tell(Change(name, subscriber, runs: false), ActorRefs.Nobody);
 

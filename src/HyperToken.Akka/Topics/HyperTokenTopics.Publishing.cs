@@ -74,7 +74,7 @@ public sealed partial class HyperTokenTopics
     /// <summary>Sends an object only to the nodes that listen. The task ends with their number.</summary>
     internal Task<int> RouteAsync(Route route, string name, object message, IActorRef? sender)
     {
-        if (route == Route.Topic && _host.Router.HasOverflowed)
+        if (route is Route.Topic or Route.TopicIfHeard && _host.Router.HasOverflowed)
             return PublishToAllAsync();
 
         using var span = MessageTraces.StartPublish(name, Peer.Id);

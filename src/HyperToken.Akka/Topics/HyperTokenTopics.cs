@@ -96,13 +96,13 @@ public sealed partial class HyperTokenTopics : ITopics
     internal Task<ListenerInfo[]> ListenersAsync() => _host.ListAsync(new TopicActor.ListListeners(Topic: null));
 
     /// <param name="request">A request of <see cref="TopicActor"/>.</param>
-    /// <param name="way">How long the actor itself may have to wait for others before it answers.</param>
-    internal Task RequestAsync(object request, TimeSpan way = default) => Peer.AskAsync<PeerRequests.Done>(Actor, request, way);
+    /// <param name="extraWait">How long the actor itself may have to wait for others before it answers.</param>
+    private Task RequestAsync(object request, TimeSpan extraWait = default) => Peer.AskAsync<PeerRequests.Done>(Actor, request, extraWait);
 
     internal Task RemoveAsync(Registration from, IActorRef subscriber)
     {
         ArgumentNullException.ThrowIfNull(subscriber);
-        return Peer.Memory.Topics.AskUnlessStoppedAsync(new TopicActor.Unsubscribe(from, subscriber), way: default);
+        return Peer.Memory.Topics.AskUnlessStoppedAsync(new TopicActor.Unsubscribe(from, subscriber), extraWait: default);
     }
 
     private static TopicActor.Subscribe SubscriptionOf(Registration to, IActorRef subscriber)
@@ -125,7 +125,7 @@ public sealed partial class HyperTokenTopics : ITopics
             : throw new ArgumentException($"'{pattern}' is no pattern. A pattern has {TopicPattern.Form}.", nameof(pattern));
     }
 
-    private void Tell(object request) => Actor.Tell(request, ActorRefs.Nobody);
+    internal void Tell(object request) => Actor.Tell(request, ActorRefs.Nobody);
 }
 
 /// <summary>When a subscriber gets a message.</summary>

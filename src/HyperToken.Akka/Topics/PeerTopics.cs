@@ -45,7 +45,7 @@ internal sealed class PeerTopics
             return _starting = _starting is null or { IsFaulted: true } ? TopicHost.StartAsync(Peer) : _starting;
     }
 
-    /// <summary>Whether packets may use a link. They are not signed, so a link that somebody could change must not carry them where messages are.</summary>
+    /// <summary>Packets are not signed. They use a link only if nobody can alter it, or if signatures are off.</summary>
     public bool MayCarryPackets(ILink link) =>
         link.Trust != LinkTrust.None || link is InProcessLink or StreamLink { IsWithinSystem: true } || Peer?.Settings.Peer.Signatures == SignaturePolicy.Off;
 
@@ -77,13 +77,13 @@ internal sealed class PeerTopics
         return until - Instant.Min(until, host.Clock.Now);
     }
 
-    /// <summary>Asks the topics to end something.</summary>
-    public async Task AskUnlessStoppedAsync(object request, TimeSpan way)
+    /// <summary>Sends a request and awaits its answer, unless the topics have stopped.</summary>
+    public async Task AskUnlessStoppedAsync(object request, TimeSpan extraWait)
     {
         try
         {
             if (Host is { } host)
-                await Peer!.AskAsync<PeerRequests.Done>(host.Actor, request, way).ConfigureAwait(false);
+                await Peer!.AskAsync<PeerRequests.Done>(host.Actor, request, extraWait).ConfigureAwait(false);
         }
         catch (PeerUnavailableException)
         {

@@ -24,12 +24,18 @@ internal sealed class RoutedPublication(Route route, string name, object message
     /// <summary>Gives the object to the router and to this node's actors. Call it in the topics' actor.</summary>
     public void Send(TopicHost host)
     {
-        if (route == Route.Topic)
-        {
+        if (route == Route.Topic || (route == Route.TopicIfHeard && IsHeard(host)))
             Publish(host);
-            return;
-        }
+        else if (route == Route.TopicIfHeard)
+            Succeed();
+        else
+            SendToActors(host);
+    }
 
+    private bool IsHeard(TopicHost host) => host.Router.Registry.SubscribersOf(name).Any(each => each.Registration.Kind != RegistrationKind.Queue);
+
+    private void SendToActors(TopicHost host)
+    {
         var listeners = route is Route.OneOfEachQueue or Route.AllOfEachQueue
             ? host.Router.Registry.SubscribersOf(name).Select(each => each.Registration).Where(each => each.Kind == RegistrationKind.Queue).Distinct()
             : [new Registration(RegistrationKind.Actor, name)];
@@ -66,6 +72,9 @@ internal sealed class RoutedPublication(Route route, string name, object message
 internal enum Route
 {
     Topic,
+
+    /// <summary>As <see cref="Topic"/>, but an object without subscribers is not kept for late ones, so it can be sent again.</summary>
+    TopicIfHeard,
     OneActor,
     OwnActorOrOne,
     AllActors,

@@ -65,11 +65,13 @@ internal sealed partial class TopicActor
 
         Subscriptions.Add(to, subscribe.Subscriber, subscribe.Delivery);
         Context.Watch(subscribe.Subscriber);
+        if (subscribe.Acknowledgement is var (message, receiver, sender))
+            receiver.Tell(message, sender);
         if (caller.IsNobody())
             return;
 
         if (to.Kind == RegistrationKind.Member)
-            When(() => Router.IsReady && Router.Groups.Find(to.Name, to.Label)?.HasBegun != false, Instant.Never, () => Router.AfterSync(() => Answer(caller)));
+            When(() => Router.IsReady && Router.Groups.Find(to.Name, to.Label)?.IsAboutToBegin != true, Instant.Never, () => Router.AfterSync(() => Answer(caller)));
         else
             Router.AfterSync(() => Answer(caller));
     }
@@ -131,7 +133,10 @@ internal sealed partial class TopicActor
 
         public bool WithRecent { get; init; }
 
-        /// <summary>Whether the objects come through sessions in any case. A subscriber of a topic leaves it to the publishers to begin those.</summary>
+        /// <summary>A message to send before the subscriber gets its first object.</summary>
+        public (object Message, IActorRef Receiver, IActorRef Sender)? Acknowledgement { get; init; }
+
+        /// <summary>Whether this request starts the router. Subscribers of topics and patterns wait until a publisher greets their node.</summary>
         public bool StartsRouter { get; init; } = To.Kind is not (RegistrationKind.Topic or RegistrationKind.Pattern);
     }
 

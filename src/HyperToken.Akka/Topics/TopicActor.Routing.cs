@@ -14,7 +14,6 @@ internal sealed partial class TopicActor
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan WaitInterval = TimeSpan.FromMilliseconds(20);
 
-    private readonly List<(Func<bool> IsMet, Instant Deadline, Action Then)> _waits = [];
     private Instant _lookAt;
     private Instant _startedAt = Instant.Never;
     private bool _isWoken;
@@ -55,7 +54,7 @@ internal sealed partial class TopicActor
         if (hasEndedWaits || (!isHeldBack && !_host.Queue.TrySleep(Self)))
             Wake();
 
-        _timer.Arm(Instant.EarliestOf(Router.NextDeadline, _lookAt, isHeldBack || _waits.Count > 0 ? Now + WaitInterval : Instant.Never));
+        _timer.Arm(Instant.EarliestOf(Router.NextDeadline, _lookAt, isHeldBack || _host.Waits.Count > 0 ? Now + WaitInterval : Instant.Never));
     }
 
     /// <summary>Does something as soon as a condition holds, or at a deadline.</summary>
@@ -64,16 +63,16 @@ internal sealed partial class TopicActor
         if (isMet() || Now >= deadline)
             then();
         else
-            _waits.Add((isMet, deadline, then));
+            _host.Waits.Add((isMet, deadline, then));
     }
 
     private bool EndWaits()
     {
-        if (_waits.Count == 0)
+        if (_host.Waits.Count == 0)
             return false;
 
-        var ended = _waits.FindAll(wait => Now >= wait.Deadline || wait.IsMet());
-        _waits.RemoveAll(ended.Contains);
+        var ended = _host.Waits.FindAll(wait => Now >= wait.Deadline || wait.IsMet());
+        _host.Waits.RemoveAll(ended.Contains);
         ended.ForEach(wait => wait.Then());
         return ended.Count > 0;
     }

@@ -57,6 +57,9 @@ internal sealed class TopicHost : ITopicOutput
     /// <summary>Subscriptions that begin when the peer has said which earlier messages it still keeps, and who waits for each.</summary>
     public List<(TopicActor.Subscribe Request, IActorRef Caller)> Late { get; } = [];
 
+    /// <summary>The requests that go on when a condition holds, or at a deadline.</summary>
+    public List<(Func<bool> IsMet, Instant Deadline, Action Then)> Waits { get; } = [];
+
     /// <summary>The named subscriptions that run. One that replaces another begins before that ends.</summary>
     public HashSet<(Registration Registration, LogSubscriber Subscriber)> Named { get; } = [];
 

@@ -38,7 +38,8 @@ internal sealed class Outbox(TopicContext context, SessionTable sessions, Regist
             return;
 
         var earliest = added.Min(each => each.Since);
-        var ofOneTopic = added.Where(each => each.Registration.Kind is RegistrationKind.Topic).ToDictionary(each => each.Registration.Name, each => each.Since);
+        var ofOneTopic = added.Where(each => each.Registration.Kind is RegistrationKind.Topic)
+            .DistinctBy(each => each.Registration.Name).ToDictionary(each => each.Registration.Name, each => each.Since);
         var others = added.FindAll(each => each.Registration.Kind is RegistrationKind.Pattern || each.Registration.NeedsBroadcast);
         foreach (var kept in _kept.SkipWhile(each => each.At < earliest))
         {

@@ -204,7 +204,7 @@ internal sealed class TopicRouter : ISessionHandler
         foreach (var task in items.Select(item => item.Task).Where(each => each is not null))
             Groups.OnResult(node, new GroupTaskResult { Number = task.Number });
 
-        // A node that has left wanted no more.
+        // Only a silent node has lost messages. One that said goodbye no longer wanted them.
         if (node.IsSilent && items.Count(item => item is { SaysCase: SessionItem.SaysOneofCase.Message } or { Sent.IsForAll: true }) is > 0 and var lost)
             _context.Drop(lost, $"gone {node.Name}", $"Node {node.Name} is gone, and did not get {lost} messages that waited for it.");
     }
@@ -256,7 +256,7 @@ internal sealed class TopicRouter : ISessionHandler
         _exchange.Flush();
         var chosen = SendToOne(Registration.Of(sent.To), sent.Message.Memory, prefersOwn: true);
         if (chosen is null)
-            _context.Drop(1, nameof(SendElsewhere), "A message was sent to an actor that has stopped meanwhile, and no other one has its name.");
+            _context.Drop(1, nameof(SendElsewhere), $"A message for '{sent.To?.Name}' is lost: its receiver has stopped or unsubscribed meanwhile, and there is no other.");
         else if (chosen == _context.Self)
             Deliver(from, sent);
     }

@@ -10,8 +10,8 @@ public sealed class PeerQueriesTests : LiveTestKit
     {
         var queries = PeerQueries.Of(await StartPeerAsync(0));
 
-        Assert.Equal(["peer", "table", "links", "roles", "stats", "lookup ID", "log"], queries.Select(query => $"{query.Name} {query.Argument}".TrimEnd()));
-        Assert.Equal(["lookup"], queries.Where(query => query.AsksOthers).Select(query => query.Name));
+        Assert.Equal(["peer", "table", "links", "roles", "stats", "lookup ID", "log", "topics [TOPIC]"], queries.Select(query => $"{query.Name} {query.Argument}".TrimEnd()));
+        Assert.Equal(["lookup", "topics"], queries.Where(query => query.AsksOthers).Select(query => query.Name));
         Assert.All(queries, query => Assert.NotEmpty(query.Does));
     }
 

@@ -34,12 +34,14 @@ public sealed class StatusMessageTests
             Subscriptions = [Subscription],
             SubscriptionCount = 13,
             Encryption = [new("tls1.3", 14)],
+            Topics = [new("prices", 15)],
         };
 
         var read = NodeStatus.TryRead(Message(status.ToPayload(question: 99)), out var question);
 
         Assert.Equal(99ul, question);
-        Assert.Equal(status, read! with { Linked = status.Linked, Subscriptions = status.Subscriptions, Encryption = status.Encryption });
+        Assert.Equal(status, read! with { Linked = status.Linked, Subscriptions = status.Subscriptions, Encryption = status.Encryption, Topics = status.Topics });
+        Assert.Equal(status.Topics, read.Topics);
         Assert.Equal(status.Encryption, read.Encryption);
         Assert.Equal(status.Subscriptions, read.Subscriptions);
         Assert.Empty(read.Linked);

@@ -93,6 +93,21 @@ public sealed class GroupTests
         Assert.True(delivery.IsConfirmed);
     }
 
+    [Fact]
+    public void Time_in_the_mailbox_should_not_count_as_being_late()
+    {
+        var (network, nodes) = StartGroup(1);
+        var deliveries = Enumerable.Range(0, 64).Select(i => nodes[0].Dispatch($"{i}")).ToArray();
+        for (var i = 0; i < deliveries.Length; i++)
+        {
+            network.Run(3);
+            nodes[0].Do(router => router.Members.Confirm(nodes[0].Tasks[i].Task));
+        }
+
+        Assert.All(deliveries, delivery => Assert.True(delivery.IsConfirmed));
+        Assert.Equal(64, nodes[0].Tasks.Count);
+    }
+
     private static void Join(RouterNode[] nodes) => Array.ForEach(nodes, node => node.Do(router => router.Register(Member, 1)));
 
     private static void ConfirmAll(RouterNode node) => node.Do(router => node.Tasks.ForEach(each => router.Members.Confirm(each.Task)));

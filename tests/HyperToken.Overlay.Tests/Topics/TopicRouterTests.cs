@@ -172,6 +172,22 @@ public sealed class TopicRouterTests
     }
 
     [Fact]
+    public void A_node_that_has_left_should_be_greeted_when_it_is_back_with_the_same_key()
+    {
+        var network = new RouterNetwork();
+        var nodes = network.Start(2);
+        nodes[1].Do(router => router.Leave());
+        network.Run(1);
+        network.Nodes.Clear();
+        network.Add(nodes[1].Id).Register(Topic, "tea");
+        network.Nodes.Add(nodes[0]);
+        nodes[0].Do(router => router.OnNeighbour(nodes[1].Id, isNewLink: true));
+        network.Run(1);
+
+        Assert.Equal("tea", Assert.Single(nodes[0].Router.Registry.All).Registration.Name);
+    }
+
+    [Fact]
     public void A_member_that_the_cluster_has_removed_should_not_come_back_with_its_last_packets()
     {
         var network = new RouterNetwork();

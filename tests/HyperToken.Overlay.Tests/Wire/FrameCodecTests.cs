@@ -76,6 +76,8 @@ public sealed class FrameCodecTests
                 Assert.Equal(0, announce.Supernodes);
             else if (frame is LogFrame log)
                 Assert.Null(log.Message.ListHeads);
+            else if (frame is SessionFrame session)
+                Assert.True(session.Packet.CalculateSize() < bytes.Length - 2);
             else if (frame is not null)
                 Assert.False(EnvelopeOf(frame).TryOpen(out _));
         }

@@ -21,6 +21,12 @@ internal sealed class CursorWriter(LogContext context, CursorKeepers keepers, Cu
     private Cursor? _saving;
     private Instant _saveAt;
 
+    /// <summary>
+    /// The time up to which a group marks all messages. A dispatcher that did not stop in order may have been cut off, and may have
+    /// saved longer leases on its own side.
+    /// </summary>
+    public Instant MarkUntil { get; } = new(Math.Min(found.MarkUntil, context.Now.Micros));
+
     public bool IsSaving => _saving is not null;
 
     /// <summary>Whether the last save has ended, and has succeeded.</summary>
@@ -54,6 +60,13 @@ internal sealed class CursorWriter(LogContext context, CursorKeepers keepers, Cu
         _saveAt = context.Now + Interval;
         _leases = reader.Tracks.ToDictionary(track => track, LeaseOf);
         var cursor = new Cursor { Name = found.Name, Version = ++_version, Since = found.Since, Created = found.Created, Saved = context.Now.Micros };
+        if (found.Name.IsGroup)
+        {
+            // After a partition with two dispatchers, the one that goes on has to win.
+            cursor.Version = _version = Math.Max(_version, (ulong)context.Now.Micros);
+            cursor.MarkUntil = wantsMore ? long.MaxValue : MarkUntil.Micros;
+        }
+
         var confirmed = window.ConfirmedPositions();
         foreach (var (track, lease) in _leases)
         {
@@ -73,12 +86,14 @@ internal sealed class CursorWriter(LogContext context, CursorKeepers keepers, Cu
 
         cursor.Gaps.Add(gaps.All.Select(gap => gap.ToSaved()));
         LogPeer[] current = [.. keepers.CurrentOf(found.Name)];
-        if (_saved is { } saved && saved.Cursor.Streams.Equals(cursor.Streams) && saved.Cursor.Gaps.Equals(cursor.Gaps) && saved.Keepers.SequenceEqual(current))
+        if (_saved is { } saved && SaysTheSame(saved.Cursor, cursor) && saved.Keepers.SequenceEqual(current))
             return;
 
         _saving = cursor;
         keepers.Save(cursor, isSaved => OnSaved(cursor, current, isSaved));
     }
+
+    private static bool SaysTheSame(Cursor one, Cursor other) => one.Streams.Equals(other.Streams) && one.Gaps.Equals(other.Gaps) && one.MarkUntil == other.MarkUntil;
 
     /// <summary>Returns how far the subscription may come in one or two seconds, at its own pace and at the publisher's.</summary>
     private ulong Forecast(Track track, Lease lease)

@@ -190,7 +190,7 @@ internal sealed class NamedSubscription(
 
                 var delivery = new Delivery(message, at, track);
                 _window.Add(delivery);
-                Hand(delivery, subscriber, mayBeRepeated: message.Sequence <= lease.Used);
+                Hand(delivery, subscriber, mayBeRepeated: message.Sequence <= lease.Used || at < cursor.MarkUntil);
                 lease.Used = Math.Max(lease.Used, message.Sequence);
             }
 

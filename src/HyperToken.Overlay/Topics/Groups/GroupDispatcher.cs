@@ -29,8 +29,8 @@ internal sealed class GroupDispatcher(TopicContext context, Registry registry, R
 
     public SubscriptionKey Key { get; } = new(topic, name) { IsGroup = true };
 
-    /// <summary>Whether the group's cursor is saved, or that is another node's business.</summary>
-    public bool HasBegun => _phase == Phase.Running || !IsOldest;
+    /// <summary>Whether this node has to dispatch, and has not saved the group's cursor yet.</summary>
+    public bool IsAboutToBegin => IsOldest && _phase != Phase.Running;
 
     public bool IsStopping => _phase == Phase.Stopping;
 

@@ -34,7 +34,8 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions, Re
         Remove(result.Number);
         if (result.IsConfirmed)
         {
-            LoadOf(assignment.Member).AvoidUntil = Instant.Zero;
+            var load = LoadOf(assignment.Member);
+            (load.AvoidUntil, load.LastConfirmed) = (Instant.Zero, (result.Number, context.Now));
             assignment.Work.Delivery.Confirm();
             context.Output.WakeLog();
         }
@@ -50,7 +51,11 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions, Re
     {
         foreach (var (number, assignment) in _assignments.ToArray())
         {
-            var (work, node, age) = (assignment.Work, assignment.Member.Node, context.Now - assignment.At);
+            // The time that a message waits in the mailbox, behind others that its member works off, does not count.
+            if (LoadOf(assignment.Member).LastConfirmed is var (earlier, at) && earlier < number)
+                assignment.Since = Instant.Max(assignment.Since, at);
+
+            var (work, node, age) = (assignment.Work, assignment.Member.Node, context.Now - assignment.Since);
             if (work.Delivery.IsConfirmed || (assignment.IsTakenBack && age > 4 * context.Log.ConfirmTimeout))
             {
                 Remove(number);
@@ -89,7 +94,7 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions, Re
 
     private void Assign(Work work, Listener member)
     {
-        _assignments.Add(++_lastNumber, new Assignment(work, member, context.Now));
+        _assignments.Add(++_lastNumber, new Assignment(work, member) { Since = context.Now });
         LoadOf(member).Open++;
         member.LastTurn = (long)_lastNumber;
         context.Counters.Repeated += work.MayBeRepeated ? 1 : 0;
@@ -120,14 +125,18 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions, Re
 
     private sealed record Work(GroupDispatcher Group, Delivery Delivery, bool MayBeRepeated);
 
-    private sealed record Assignment(Work Work, Listener Member, Instant At)
+    private sealed record Assignment(Work Work, Listener Member)
     {
+        public Instant Since { get; set; }
+
         public bool IsTakenBack { get; set; }
     }
 
     private sealed class Load
     {
         public int Open { get; set; }
+
+        public (ulong Number, Instant At)? LastConfirmed { get; set; }
 
         /// <summary>Until when others are preferred, because this member has failed a message.</summary>
         public Instant AvoidUntil { get; set; }

@@ -69,7 +69,7 @@ internal sealed class Session(TopicContext context, PeerId peer, ulong number)
     /// <summary>The items that have left, and may or may not have arrived.</summary>
     public IEnumerable<byte[]> InFlight => _inFlight.Select(each => each.Item);
 
-    /// <summary>Returns what the other side's clock showed at a time. The result is early by the way of a packet, and never late.</summary>
+    /// <summary>Converts our time to the other node's. The result is too early by one packet's travel time, and never too late.</summary>
     public long RemoteTimeOf(Instant time) => time.Micros + (_clockLead?.Micros ?? 0);
 
     public void Add(byte[] item)
@@ -81,7 +81,7 @@ internal sealed class Session(TopicContext context, PeerId peer, ulong number)
     /// <summary>Sends what the window has room for, and the answer that the other side waits for.</summary>
     public void Flush()
     {
-        // What a silent node gets now, it might get again in a later session.
+        // A silent node gets nothing new: if this session ended, the next one would send it again.
         while (_unsent.Count > 0 && _unacknowledged.Count < WindowSegments && _unacknowledgedBytes < WindowBytes && !IsSilent)
         {
             if (_unacknowledged.Count == 0 && _askedAt == Instant.Never)
@@ -149,7 +149,7 @@ internal sealed class Session(TopicContext context, PeerId peer, ulong number)
         while (_inFlight.TryPeek(out var oldest) && oldest.LastSegment <= packet.Received)
             _inFlight.Dequeue();
 
-        // Other packets only show that the way here works.
+        // Only an answer or a new acknowledgement proves that our packets arrive.
         if (packet.IsAnswer || _unacknowledged.Count < before || (IsIdle && _askedAt == Instant.Never))
             (_askedAt, _probeAt) = (Instant.Never, context.Now + (_unacknowledged.Count == 0 ? IdleInterval : ProbeInterval));
         if (!packet.HasGap)

@@ -39,15 +39,15 @@ internal sealed class SessionTable(TopicContext context, ISessionHandler handler
     /// <summary>Begins a session with a node, unless there is one.</summary>
     public void Greet(PeerId id)
     {
-        if (id != context.Self.Id && !_nodes.ContainsKey(id) && !_ended.ContainsKey(id))
-            TryAdd(id)?.Session!.Probe();
+        if (!_nodes.ContainsKey(id) && _ended.GetValueOrDefault(id).Until <= context.Now)
+            OnLinkOpened(id);
     }
 
-    /// <summary>Does not wait for the next probe, because the link before this one may have lost packets.</summary>
+    /// <summary>Probes at once: the link before this one may have lost packets, and a node that has left may be back with the same key.</summary>
     public void OnLinkOpened(PeerId id)
     {
-        _nodes.GetValueOrDefault(id)?.Session!.Probe();
-        Greet(id);
+        if (id != context.Self.Id)
+            (_nodes.GetValueOrDefault(id) ?? TryAdd(id))?.Session!.Probe();
     }
 
     public void OnMembers(IReadOnlyCollection<string> members)
@@ -57,7 +57,7 @@ internal sealed class SessionTable(TopicContext context, ISessionHandler handler
             if (members.Contains(node.Member))
                 node.WasMember = true;
             else if (node.WasMember)
-                End(node, hasLeft: false);
+                RemoveForGood(node, hasLeft: false);
         }
     }
 
@@ -65,7 +65,7 @@ internal sealed class SessionTable(TopicContext context, ISessionHandler handler
     public void OnHello(TopicNode from)
     {
         foreach (var earlier in Nodes.Where(each => each.Member.Length > 0 && each.Member == from.Member && each.Life < from.Life).ToArray())
-            End(earlier, hasLeft: false);
+            RemoveForGood(earlier, hasLeft: false);
     }
 
     public void OnPacket(PeerId sender, SessionPacket packet)
@@ -85,11 +85,11 @@ internal sealed class SessionTable(TopicContext context, ISessionHandler handler
         if (!session.OnPacket(packet, item => handler.OnItem(node, item)))
         {
             context.Drop(1, nameof(OnPacket), $"Node {node.Name} has sent bytes that are no messages, and is ignored for a while.");
-            End(node, hasLeft: false);
+            RemoveForGood(node, hasLeft: false);
         }
         else if (packet.IsLast)
         {
-            End(node, hasLeft: true);
+            RemoveForGood(node, hasLeft: true);
         }
         else
         {
@@ -154,7 +154,7 @@ internal sealed class SessionTable(TopicContext context, ISessionHandler handler
         if (context.Now < NextDeadline)
             return;
 
-        // Only registrations can pile up beyond the limit for messages.
+        // Offer limits the messages that wait for a node, but not the registrations.
         foreach (var node in Nodes.Where(each => each.Session!.SilentFor > context.Repair.Window + Session.SilentAfter || each.Session.UnsentBytes > 4L * (context.Repair.MaxBytes + (64L << 20))).ToArray())
             Remove(node, hasLeft: false);
         foreach (var id in _ended.Where(each => each.Value.Until <= context.Now).Select(each => each.Key).ToArray())
@@ -216,7 +216,7 @@ internal sealed class SessionTable(TopicContext context, ISessionHandler handler
         return _nodes[id] = new TopicNode(id, new Session(context, id, ++_lastNumber));
     }
 
-    private void End(TopicNode node, bool hasLeft)
+    private void RemoveForGood(TopicNode node, bool hasLeft)
     {
         if (_ended.Count < 10 * MaxNodes)
             _ended[node.Id] = (node.Life, context.Now + context.Repair.Window);
