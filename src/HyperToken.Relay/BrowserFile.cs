@@ -10,6 +10,10 @@ namespace HyperToken.Relay;
 /// <summary>A file that relays serve to browsers: the modules with which a web page becomes a client, their types, or a page to try them.</summary>
 internal sealed partial class BrowserFile
 {
+    private const string Resources = "HyperToken.Relay.";
+    private const string Script = "text/javascript; charset=utf-8";
+    private const string Types = "application/typescript; charset=utf-8";
+
     private readonly string _contentType;
     private readonly byte[] _content;
 
@@ -17,8 +21,9 @@ internal sealed partial class BrowserFile
     private readonly (string Encoding, byte[] Content)[] _compressed;
     private readonly EntityTagHeaderValue _tag;
 
-    private BrowserFile(string path, string contentType, byte[] content)
+    private BrowserFile(string path, string contentType, string text)
     {
+        var content = Encoding.UTF8.GetBytes(text);
         Path = path;
         _contentType = contentType;
         _content = content;
@@ -35,11 +40,13 @@ internal sealed partial class BrowserFile
     /// <summary>All files.</summary>
     public static IReadOnlyList<BrowserFile> All { get; } =
     [
-        .. Read("/hypertoken.js", "hypertoken.js", "text/javascript; charset=utf-8"),
-        .. Read("/hypertoken.d.ts", "hypertoken.d.ts", "application/typescript; charset=utf-8"),
-        .. Read("/hypertoken-signed.js", "hypertoken-signed.js", "text/javascript; charset=utf-8"),
-        .. Read("/hypertoken-signed.d.ts", "hypertoken-signed.d.ts", "application/typescript; charset=utf-8"),
-        .. Read("/demo", "demo.html", "text/html; charset=utf-8"),
+        new("/hypertoken.js", Script, Read("hypertoken.js")),
+        new("/hypertoken.d.ts", Types, Read("hypertoken.d.ts")),
+        new("/hypertoken-signed.js", Script, ForReaders().Replace(Read("hypertoken-signed.js"), "")),
+        new("/hypertoken-signed.d.ts", Types, Read("hypertoken-signed.d.ts")),
+        new("/demo", "text/html; charset=utf-8", Read("demo.html")),
+        new("/demo.js", Script, Read("demo.js")),
+        new("/demo-qr.js", Script, Read("demo-qr.js")),
     ];
 
     /// <summary>Where the file is, below the address of the relay.</summary>
@@ -88,20 +95,15 @@ internal sealed partial class BrowserFile
         await response.Body.WriteAsync(content, context.RequestAborted).ConfigureAwait(false);
     }
 
-    private static IEnumerable<BrowserFile> Read(string path, string name, string contentType)
+    private static string Read(string name)
     {
-        using var file = typeof(BrowserFile).Assembly.GetManifestResourceStream($"HyperToken.Relay.{name}");
-        if (file is null)
-            yield break;
-
-        using var reader = new StreamReader(file);
-        var text = reader.ReadToEnd();
-        yield return new BrowserFile(path, contentType, Encoding.UTF8.GetBytes(name.EndsWith(".js", StringComparison.Ordinal) ? CommentLine().Replace(text, "") : text));
+        using var reader = new StreamReader(typeof(BrowserFile).Assembly.GetManifestResourceStream(Resources + name)!);
+        return reader.ReadToEnd().ReplaceLineEndings("\n");
     }
 
-    /// <summary>Finds the comments of a script. They are a seventh of what browsers would load. Their lines stay, so that errors name those of the source.</summary>
-    [GeneratedRegex("^ *(//.*|/\\*\\*.*\\*/)$", RegexOptions.Multiline)]
-    private static partial Regex CommentLine();
+    /// <summary>Finds lines of comments, empty lines and indentation. They are a quarter of what browsers would load.</summary>
+    [GeneratedRegex(@"^ *(//.*|/\*\*[^\0]*?\*/)?\n|^ +", RegexOptions.Multiline)]
+    private static partial Regex ForReaders();
 
     private static byte[] Compress(byte[] content, Func<Stream, Stream> into)
     {

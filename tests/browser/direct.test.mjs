@@ -1,30 +1,35 @@
 // What depends on data channels but not on networks. The two pages share this process, and so do their connections.
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { after, before, test } from 'node:test';
 import { startRelay } from '../compat/relay.mjs';
 import { meet } from './page.mjs';
 
 const connections = [];
+let loses = () => false;
 
 /** Connects to the one whose description it gets. */
 globalThis.RTCPeerConnection = class {
-    #data = { bufferedAmount: 0, send: text => queueMicrotask(() => this.#other.onmessage?.({ data: text })) };
-    #other = {};
+    #channels = [];
+    #others = [];
 
-    localDescription = { index: connections.push(this.#data) - 1 };
+    localDescription = { index: connections.push(this.#channels) - 1 };
 
-    createDataChannel() { return this.#data; }
+    createDataChannel(_, { id }) {
+        const send = data => loses(data) || queueMicrotask(() => this.#others[id]?.onmessage({ data: data.buffer ?? data }));
+        return this.#channels[id] = { bufferedAmount: 0, readyState: 'open', send };
+    }
 
     async setLocalDescription() { }
 
     async setRemoteDescription({ index }) {
-        this.#other = connections[index];
-        queueMicrotask(() => this.#data.onopen());
+        this.#others = connections[index];
+        queueMicrotask(() => this.#channels[0].onopen());
     }
 
     async getStats() { return new Map(); }
 
-    close() { this.#other = {}; }
+    close() { this.#others = []; }
 };
 
 let relay, one, other;
@@ -46,6 +51,25 @@ test('broadcasts that are too much for a direct connection come all the same', a
     await Promise.all(texts.map(text => one.client.broadcast('text', text)));
     await other.until(() => other.payloads('text').length === texts.length);
     assert.ok(other.payloads('text').every((text, i) => text === texts[i]));
+});
+
+test('a file travels as plain bytes, and what gets lost of it comes again', async () => {
+    const bytes = new Uint8Array(randomBytes(3_000_000));
+    let parts = 0;
+    loses = data => typeof data !== 'string' && ++parts === 30;
+    await one.client.send(other.client.id, 'file', bytes);
+    assert.ok(parts >= 50);
+    assert.deepEqual(other.payloads('file'), [bytes.buffer]);
+});
+
+test('a position that is lost holds up nothing, and does not come again', async () => {
+    loses = data => data.includes('"payload":"lost"');
+    for (const position of ['lost', 'newest'])
+        one.client.broadcast('position', position, { newestOnly: true });
+
+    await one.client.send(other.client.id, 'after');
+    assert.deepEqual(other.payloads('position'), ['newest']);
+    loses = () => false;
 });
 
 test('a page that closes its client still says everything', async () => {

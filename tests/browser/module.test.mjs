@@ -9,9 +9,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { WebSocket, WebSocketServer } from 'ws';
 import { startRelay } from '../compat/relay.mjs';
-import { HyperToken, meet, Page } from './page.mjs';
-
-const numbers = count => Array.from({ length: count }, (_, i) => i);
+import { HyperToken, meet, numbers, Page } from './page.mjs';
 
 /** Starts a relay with another limit for the messages of a client. */
 function startLimitedRelay(limit, ...options) {

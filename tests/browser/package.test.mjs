@@ -5,11 +5,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { WebSocket } from 'ws';
 import { startRelay } from '../compat/relay.mjs';
 
 const source = fileURLToPath(new URL('../../src/HyperToken.Relay/Browser', import.meta.url));
-const compiler = fileURLToPath(new URL('node_modules/typescript/bin/tsc', import.meta.url));
 let folder;
 
 before(() => {
@@ -21,14 +21,20 @@ before(() => {
 
 after(() => rmSync(folder, { recursive: true }));
 
-test('a page loads less than 12 KB', async () => {
+test('a page loads less than 14 KB, and the package works in Node.js', async () => {
     const relay = await startRelay();
-    const address = relay.ready.clients.replace('ws:', 'http:');
-    const { headers } = await fetch(`${address}/hypertoken.js`, { method: 'HEAD', headers: { 'accept-encoding': 'gzip' } });
-    await relay.stop();
-    assert.equal(headers.get('content-encoding'), 'gzip');
+    const { headers } = await fetch(`${relay.ready.clients.replace('ws:', 'http:')}/hypertoken.js`, { method: 'HEAD', headers: { 'accept-encoding': 'br' } });
     const length = Number(headers.get('content-length'));
-    assert.ok(length > 0 && length < 12_000, `${length} bytes`);
+    assert.equal(headers.get('content-encoding'), 'br');
+    assert.ok(length > 0 && length < 14_000, `${length} bytes`);
+
+    const { HyperToken } = await import(pathToFileURL(join(folder, 'node_modules/hypertoken-client/hypertoken.js')));
+    const [first, second] = [1, 2].map(() => new HyperToken(relay.ready.clients, { room: 'NODE-2345', WebSocket }));
+    await Promise.all([first.ready, second.ready]);
+    second.addEventListener('request', ({ detail }) => detail.answer(detail.payload + 1));
+    assert.equal(await first.request(second.id, 'next', 1), 2);
+    [first, second].forEach(client => client.close());
+    await relay.stop();
 });
 
 test('the package can be imported', () => {
@@ -37,7 +43,9 @@ test('the package can be imported', () => {
     assert.equal(printed.toString().trim(), 'HyperToken\nHyperToken,authorOf,createKey,keyOf,loadKey');
 });
 
-test('the types fit how the client is used', () => {
+const compilers = [['typescript-5.4', 'nodenext', 'nodenext'], ['typescript-5.4', 'es2022', 'node10'], ['typescript', 'nodenext', 'nodenext']];
+
+for (const [compiler, module, resolution] of compilers) test(`the types fit how the client is used: ${compiler}, ${resolution}`, () => {
     writeFileSync(join(folder, 'page.ts'), `
         import { HyperToken, type Message } from "hypertoken-client";
         import { createKey, HyperToken as Signed, loadKey, type SignedMessage } from "hypertoken-client/signed";
@@ -58,12 +66,27 @@ test('the types fit how the client is used', () => {
         claiming.addEventListener("contradiction", ({ detail: { claims: [first, second] } }) => console.log(first.value, second.until.getTime()));
         const { isConflict, claims } = await claiming.claim("coin 17", "to Bob", new Date(2030, 1, 1), await createKey());
         const { keepers } = await claiming.findClaim(new Uint8Array(32));
+        await claiming.claim("coin 18", claims[0].bytes, Date.now());
 
+        const game = new HyperToken<{ chat: string; move: [number, number] }, { name: string }, { round: number }>("wss://relay.example", { me: { name: "Ann" } });
+        const greet = ({ detail }: CustomEvent<{ id: string; me: { name: string } | null }>) => console.log(detail.me?.name);
+        game.addEventListener("joined", greet);
+        game.removeEventListener("joined", greet);
+        game.addEventListener("message", ({ detail }) => detail.type === "chat" && detail.payload.toUpperCase());
+        game.broadcast("move", [1, 2], { newestOnly: true });
+        game.state.round = 1;
+
+        // @ts-expect-error
+        game.broadcast("move", "left");
+        // @ts-expect-error
+        game.addEventListener("mesage", () => { });
+        // @ts-expect-error
+        claiming.addEventListener("contradictoin", () => { });
         // @ts-expect-error
         client.broadcast(1);
         // @ts-expect-error
         client.addEventListener("joined", ({ detail }) => detail.name);
     `);
-    const options = ['--strict', '--noEmit', '--target', 'es2022', '--module', 'nodenext', '--lib', 'es2022,dom'];
-    execFileSync('node', [compiler, ...options, 'page.ts'], { cwd: folder, stdio: 'inherit' });
+    const options = ['--strict', '--noEmit', '--target', 'es2022', '--module', module, '--moduleResolution', resolution, '--lib', 'es2022,dom'];
+    execFileSync('node', [fileURLToPath(new URL(`node_modules/${compiler}/bin/tsc`, import.meta.url)), ...options, 'page.ts'], { cwd: folder, stdio: 'inherit' });
 });

@@ -1,5 +1,7 @@
+import { setMaxListeners } from 'node:events';
 import { after } from 'node:test';
 import { WebSocket } from 'ws';
+import { startRelay } from '../compat/relay.mjs';
 
 // What browsers have, and not every version of Node.js.
 globalThis.WebSocket = class extends WebSocket {
@@ -8,10 +10,46 @@ globalThis.WebSocket = class extends WebSocket {
         this.on('error', () => { });
     }
 };
-export const { HyperToken } = await import('../../src/HyperToken.Relay/Browser/hypertoken.js');
-export const signed = await import('../../src/HyperToken.Relay/Browser/hypertoken-signed.js');
+export const window = new EventTarget();
+globalThis.addEventListener = window.addEventListener.bind(window);
+setMaxListeners(0, window);
+
+/** Loads a module as a relay serves it, because the build has joined and shortened its source. */
+export async function download(relay, name) {
+    const text = await (await fetch(`${relay.ready.clients.replace('ws:', 'http:')}/${name}`)).text();
+    const linked = text.includes('"./hypertoken.js"') ? text.replace('./hypertoken.js', await download(relay, 'hypertoken.js')) : text;
+    return `data:text/javascript;base64,${Buffer.from(linked).toString('base64')}`;
+}
+
+const relay = await startRelay();
+export const moduleAddress = await download(relay, 'hypertoken.js');
+export const { HyperToken } = await import(moduleAddress);
+export const signed = await import(await download(relay, 'hypertoken-signed.js'));
+await relay.stop();
 
 const patience = 120_000;
+
+// Some tests replace the timers of pages.
+const { clearTimeout, setTimeout } = globalThis;
+
+export const numbers = count => Array.from({ length: count }, (_, i) => i);
+
+/** Waits for something that no event tells of. */
+export async function until(holds) {
+    for (const end = performance.now() + patience; !holds(); await new Promise(resolve => setTimeout(resolve, 10))) {
+        if (performance.now() > end)
+            throw new Error(`never came true: ${holds}`);
+    }
+}
+
+/** Returns a function that sets the clock of all pages forward, for the length of a test. */
+export function clockOf(test) {
+    const { now } = Date;
+    let lead = 0;
+    Date.now = () => now() + lead;
+    test.after(() => Date.now = now);
+    return seconds => lead += seconds * 1000;
+}
 
 // The clients of a failed test would keep the run from ending.
 const clients = [];
@@ -26,7 +64,7 @@ export class Page {
     constructor(address, options, Client = HyperToken) {
         this.client = new Client(address, options);
         clients.push(this.client);
-        for (const type of ['open', 'away', 'message', 'path', 'progress', 'joined', 'left', 'missed', 'error', 'contradiction'])
+        for (const type of ['open', 'away', 'message', 'path', 'progress', 'joined', 'left', 'missed', 'error', 'contradiction', 'changed', 'host', 'state'])
             this.client.addEventListener(type, ({ detail }) => {
                 if (type === 'message')
                     this.payloads(detail.type).push(detail.payload);

@@ -22,14 +22,17 @@ const children = [];
 after(() => children.forEach(child => child.kill('SIGKILL')));
 
 /** Starts `hypertoken relay` on a free port, and waits until it says that it is there. */
-export async function startRelay(...options) {
-    const child = spawn(hypertoken, ['relay', '--listen', '127.0.0.1:0', '--json', ...options], { env, stdio: ['ignore', 'pipe', 'inherit'] });
+export const startRelay = (...options) => startRelayWith({}, ...options);
+
+/** Does the same with another program, or with settings in further variables. */
+export async function startRelayWith({ program = hypertoken, variables }, ...options) {
+    const child = spawn(program, ['relay', '--listen', '127.0.0.1:0', '--json', ...options], { env: { ...env, ...variables }, stdio: ['ignore', 'pipe', 'inherit'] });
     children.push(child);
     const ended = once(child, 'exit');
     const events = createInterface({ input: child.stdout });
     const ready = await Promise.race([
         new Promise(resolve => events.on('line', line => line.includes('"event":"ready"') && resolve(JSON.parse(line)))),
-        ended.then(([code]) => { throw new Error(`${hypertoken} relay ended with exit code ${code}`); }),
+        ended.then(([code]) => { throw new Error(`${program} relay ended with exit code ${code}`); }),
     ]);
 
     return {

@@ -30,13 +30,7 @@ public static class ServerNotices
         if (isResumed)
             writer.Raw(",\"resumed\":true"u8);
 
-        for (var i = 0; i < relays.Count; i++)
-        {
-            writer.Raw(i == 0 ? ",\"relays\":["u8 : ","u8);
-            writer.String(relays[i]);
-        }
-
-        writer.Raw(relays.Count > 0 ? "]}"u8 : "}"u8);
+        EndWith(relays, writer);
         return new ServerMessage(MessageFormat.Json, writer.Written);
     }
 
@@ -96,6 +90,26 @@ public static class ServerNotices
     /// </summary>
     /// <param name="message">The reason in one line.</param>
     public static ServerMessage Error(string message) => Notice("cmd"u8, "error"u8, "message"u8, message);
+
+    /// <summary>Tells a client at which addresses it finds other relays now.</summary>
+    internal static ServerMessage Relays(IReadOnlyList<string> relays)
+    {
+        var writer = new JsonWriter(512);
+        writer.Raw("{\"type\":\"relay:relays\""u8);
+        EndWith(relays, writer);
+        return new ServerMessage(MessageFormat.Json, writer.Written);
+    }
+
+    private static void EndWith(IReadOnlyList<string> relays, JsonWriter writer)
+    {
+        for (var i = 0; i < relays.Count; i++)
+        {
+            writer.Raw(i == 0 ? ",\"relays\":["u8 : ","u8);
+            writer.String(relays[i]);
+        }
+
+        writer.Raw(relays.Count > 0 ? "]}"u8 : "}"u8);
+    }
 
     private static ServerMessage Notice(
         ReadOnlySpan<byte> kindKey, ReadOnlySpan<byte> kind, ReadOnlySpan<byte> key = default, string? value = null, int? clientCount = null)

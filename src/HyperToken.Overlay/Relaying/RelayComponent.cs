@@ -90,6 +90,7 @@ public sealed class RelayComponent
         _letterSender.NextDeadline,
         _letterReceiver.NextDeadline,
         _presence.NextDeadline,
+        _greeter.NextDeadline,
         _sessions.NextDeadline);
 
     /// <summary>Whether a message is internal to relays. Peers forward such messages but do not pass them to their application.</summary>
@@ -269,6 +270,7 @@ public sealed class RelayComponent
         _letterReceiver.Advance(now);
         _presence.Advance(turn);
         _relays.ForgetSilent();
+        _greeter.Advance(now);
         Disconnect(_sessions.ExpiredAt(now), now);
     }
 

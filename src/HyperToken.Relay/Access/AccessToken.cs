@@ -13,7 +13,9 @@ internal sealed class AccessToken
     public AccessToken(string token) => _hash = Hash(token);
 
     /// <summary>Whether a request has the token in its headers or, because browsers cannot set any for a WebSocket, in its address.</summary>
-    public bool IsBroughtBy(HttpRequest request) => IsInHeaderOf(request) || (request.Query["token"] is [{ } token] && IsSame(token));
+    /// <remarks>People paste tokens in base64 into addresses, where a plus sign stands for a space.</remarks>
+    public bool IsBroughtBy(HttpRequest request) =>
+        IsInHeaderOf(request) || (request.Query["token"] is [{ } token] && (IsSame(token) || IsSame(token.Replace(' ', '+'))));
 
     /// <summary>Whether a request has the token in its headers.</summary>
     public bool IsInHeaderOf(HttpRequest request) =>

@@ -1,9 +1,9 @@
-import { HyperToken as Client, type Events, type Message, type Options } from "./hypertoken.js";
+import { HyperToken as Client, type AnyMessages, type AnyName, type Events, type Listener, type Message, type MessageOf, type Options } from "./hypertoken.js";
 
 export type * from "./hypertoken.js";
 
-export interface SignedOptions extends Options {
-    /** Signs all messages except files, and is the author of claims. See `loadKey` and `createKey`. */
+export interface SignedOptions<Me = any> extends Options<Me> {
+    /** Signs all messages except files and requests, and is the author of claims. See `loadKey` and `createKey`. */
     key?: CryptoKeyPair;
 }
 
@@ -21,8 +21,8 @@ export interface Claim {
     author: string;
     value: string;
 
-    /** The value, if it is no text. */
-    bytes: Uint8Array;
+    /** The value, if it is no text. TypeScript calls this type `Uint8Array<ArrayBuffer>` from version 5.7 on. */
+    bytes: ReturnType<Uint8Array["slice"]>;
     until: Date;
 }
 
@@ -41,17 +41,17 @@ export interface ClaimResult {
     isConflict: boolean;
 }
 
-export interface SignedEvents extends Omit<Events, "message"> {
-    message: SignedMessage;
+export interface SignedEvents<Messages = AnyMessages, Me = any> extends Omit<Events<Messages, Me>, "message"> {
+    message: MessageOf<Messages> & Pick<SignedMessage, "author">;
 
     /** Somewhere in the network, two claims contradict each other. */
     contradiction: { key: string; claims: [Claim, Claim] };
 }
 
 /** A client that signs what it says, and makes and finds claims. Needs a page with HTTPS, or one at localhost. */
-export class HyperToken extends Client {
+export class HyperToken<Messages = AnyMessages, Me = any, State = Record<string, any>> extends Client<Messages, Me, State> {
     /** @param address The address of a relay. The default is the server of the page. */
-    constructor(address?: string, options?: SignedOptions);
+    constructor(address?: string, options?: SignedOptions<Me>);
 
     /**
      * Claims that a key has a value. If somebody claims another value for it before the claim ends, everybody hears of it.
@@ -66,12 +66,17 @@ export class HyperToken extends Client {
     /** Asks the network what has been claimed for a key. */
     findClaim(key: string | BufferSource): Promise<ClaimResult>;
 
-    addEventListener<K extends keyof SignedEvents>(
-        type: K, listener: (event: CustomEvent<SignedEvents[K]>) => void, options?: boolean | AddEventListenerOptions): void;
-    addEventListener(type: string, listener: EventListenerOrEventListenerObject | null, options?: boolean | AddEventListenerOptions): void;
+    addEventListener<Name extends keyof SignedEvents>(
+        type: Name, listener: Listener<SignedEvents<Messages, Me>[Name]>, options?: boolean | AddEventListenerOptions): void;
+    addEventListener<Name extends string>(
+        type: AnyName<Name>, listener: EventListenerOrEventListenerObject | null, options?: boolean | AddEventListenerOptions): void;
+    removeEventListener<Name extends keyof SignedEvents>(
+        type: Name, listener: Listener<SignedEvents<Messages, Me>[Name]>, options?: boolean | EventListenerOptions): void;
+    removeEventListener<Name extends string>(
+        type: AnyName<Name>, listener: EventListenerOrEventListenerObject | null, options?: boolean | EventListenerOptions): void;
 }
 
-/** Returns the key that this browser keeps for the site. The first call makes it. Other names have other keys. */
+/** Returns the key that this browser keeps for the site. The first call makes it, and asks the browser not to delete it. Other names have other keys. */
 export function loadKey(name?: string): Promise<CryptoKeyPair>;
 
 /** Returns a new key that nobody keeps. */

@@ -1,5 +1,5 @@
 // The client of hypertoken.js, with a key: it signs what it says, checks what others have signed, and makes and finds claims.
-// hypertoken-signed.d.ts describes each member, docs/browsers.md the signed messages, docs/protocol.md the claims.
+// hypertoken-signed.d.ts describes each member, docs/protocol.md the signed messages and the claims.
 import { HyperToken as Client } from "./hypertoken.js";
 
 const CURVE = { name: "ECDSA", namedCurve: "P-256" };
@@ -277,8 +277,12 @@ export async function loadKey(name = "hypertoken") {
     const fresh = await createKey();
     const keys = database.transaction("keys", "readwrite").objectStore("keys");
     const key = await finished(keys.get(name));
-    if (!key)
+    if (!key) {
       await finished(keys.put(fresh, name));
+
+      // Otherwise the browser may delete the key when it needs room. It may ask the user, so nothing waits for its answer.
+      navigator.storage?.persist?.().catch(() => { });
+    }
 
     return key ?? fresh;
   } finally {

@@ -83,6 +83,8 @@ internal sealed class ClientEndpoint
 
         if (_token?.IsBroughtBy(context.Request) == false)
         {
+            // A page cannot see why its WebSocket has failed, and asks again with a plain request.
+            context.Response.Headers.AccessControlAllowOrigin = "*";
             await RefuseAsync(context, RefusalReason.Token, StatusCodes.Status401Unauthorized, "A token is required, as in ws://relay?token=TOKEN.").ConfigureAwait(false);
             return;
         }
@@ -161,7 +163,7 @@ internal sealed class ClientEndpoint
     private static string? SessionOf(HttpRequest request) => request.Query["hypertoken-session"].FirstOrDefault();
 
     /// <summary>The version of <c>hypertoken.js</c> in the client's address; 0 if there is none.</summary>
-    private static int ModuleVersionOf(HttpRequest request) =>
+    internal static int ModuleVersionOf(HttpRequest request) =>
         int.TryParse(request.Query["hypertoken-client"].FirstOrDefault(), NumberStyles.None, CultureInfo.InvariantCulture, out var version) ? version : 0;
 
     /// <summary>Reads until the client has gone. A relay that stops cuts the connection, and a web server that stops has the relay close it.</summary>

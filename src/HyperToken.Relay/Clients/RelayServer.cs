@@ -86,7 +86,8 @@ public sealed class RelayServer : IAsyncDisposable
 
     private Task AnswerAsync(HttpContext context)
     {
-        if (!context.WebSockets.IsWebSocketRequest)
+        // A page asks with a plain request why its WebSocket was refused.
+        if (!context.WebSockets.IsWebSocketRequest && ClientEndpoint.ModuleVersionOf(context.Request) == 0)
         {
             return StatusPages.IsAskedFor(context) ? WriteStatusAsync(context, Relay)
                 : BrowserFile.Find(context.Request, context.Request.Path) is { } file ? file.AnswerAsync(context)

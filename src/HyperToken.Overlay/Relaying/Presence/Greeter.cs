@@ -8,6 +8,31 @@ internal sealed class Greeter(ClientList own, RemoteClientList remote, RemoteRel
     /// <summary>How many other relays a welcome names. A client needs one that works, and welcomes should stay short.</summary>
     private const int RelaysInWelcome = 5;
 
+    /// <summary>Earlier versions of <c>hypertoken.js</c> would hand the news of relays to their pages.</summary>
+    private const int FirstVersionWithNews = 2;
+
+    private static readonly TimeSpan NewsInterval = TimeSpan.FromSeconds(1);
+
+    private (long Version, Instant NotBefore) _news;
+
+    /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
+    public Instant NextDeadline => _news.Version == relays.AddressesVersion ? Instant.Never : _news.NotBefore;
+
+    /// <summary>Tells the clients when relays have come or gone. During a rolling update, all that they knew at first may go.</summary>
+    public void Advance(Instant now)
+    {
+        if (now < NextDeadline)
+            return;
+
+        _news = (relays.AddressesVersion, now + NewsInterval);
+        if (OtherRelays() is not [_, ..] addresses)
+            return;
+
+        var notice = ServerNotices.Relays(addresses);
+        foreach (var client in own.All.Where(each => each.ModuleVersion >= FirstVersionWithNews))
+            client.Send(notice, Urgency.Certain);
+    }
+
     /// <summary>Welcomes clients that are not on the list yet.</summary>
     public void Welcome(IReadOnlyList<RelayClient> newcomers, Instant now)
     {

@@ -18,6 +18,9 @@ internal sealed class RemoteRelayList(
     /// <summary>The addresses at which clients can connect to other relays.</summary>
     public IEnumerable<string> Addresses => _relays.Values.Select(relay => relay.Address).OfType<string>();
 
+    /// <summary>Grows whenever the <see cref="Addresses"/> change.</summary>
+    public long AddressesVersion { get; private set; }
+
     /// <summary>Returns the relay whose id begins with these 64 bits, or null.</summary>
     public RemoteRelay? Find(ulong prefix) => _relays.GetValueOrDefault(prefix);
 
@@ -58,6 +61,7 @@ internal sealed class RemoteRelayList(
     {
         letters.HandOver(relay, Instant.Never);
         clients.RemoveAll(relay);
+        SetAddress(relay, address: null);
         _relays.Remove(relay.Id.Prefix);
     }
 
@@ -74,7 +78,7 @@ internal sealed class RemoteRelayList(
     public void Hear(Presence presence, RemoteRelay relay, Instant now)
     {
         if (presence.Changes.Count == 0)
-            relay.Address = IsForClients(presence.Address) ? presence.Address : null;
+            SetAddress(relay, IsForClients(presence.Address) ? presence.Address : null);
         else if (presence.Version == relay.Version + 1)
             Update(relay, presence.Version, presence.Changes.Where(client => IsClientOf(relay, client)), now);
     }
@@ -108,6 +112,12 @@ internal sealed class RemoteRelayList(
 
     private static bool IsForClients(string address) =>
         address.Length <= Contact.MaxAddressLength && address.StartsWith("ws", StringComparison.Ordinal);
+
+    private void SetAddress(RemoteRelay relay, string? address)
+    {
+        AddressesVersion += relay.Address == address ? 0 : 1;
+        relay.Address = address;
+    }
 
     private void Update(RemoteRelay relay, ulong version, IEnumerable<ClientState> changes, Instant now)
     {

@@ -1,0 +1,123 @@
+import { MAX_FLYING, MAX_PIECE } from "./shared.js";
+
+const PATH_PAUSE = 5000;
+
+/** A WebRTC connection: one reliable data channel, and one that neither repeats nor orders. */
+export class Channel {
+  /** Null until it is open. */
+  path = null;
+
+  #peer;
+  #connection;
+  #data;
+  #lossy;
+  #wantRoom = [];
+
+  constructor(client, peer) {
+    this.#peer = peer;
+    const connection = this.#connection = new RTCPeerConnection({ iceServers: client.welcome.iceServers });
+    connection.onicecandidate = ({ candidate }) => candidate && peer.post({ type: "webrtc-ice-candidate", candidate });
+    connection.onconnectionstatechange = () => /disconnected|failed/.test(connection.connectionState) && this.close();
+
+    const data = this.#data = connection.createDataChannel("hypertoken:link", { negotiated: true, id: 0 });
+    data.bufferedAmountLowThreshold = MAX_FLYING / 8;
+    data.binaryType = "arraybuffer";
+    data.onbufferedamountlow = () => {
+      peer.flush();
+      this.#reportRoom();
+    };
+    data.onmessage = ({ data: content }) =>
+      client.guard(peer.id, () => typeof content === "string" ? peer.receive(JSON.parse(content)) : peer.files.takeBinary(content));
+    data.onclose = () => this.close();
+    data.onopen = () => this.#attempt(() => this.#findPath());
+    if (!peer.isCurrent)
+      return;
+
+    this.#lossy = connection.createDataChannel("hypertoken:newest", { negotiated: true, id: 1, ordered: false, maxRetransmits: 0 });
+    this.#lossy.onmessage = message => client.guard(peer.id, () => peer.hearNewest(JSON.parse(message.data)));
+  }
+
+  get isOpen() { return this.path !== null; }
+
+  get hasRoom() { return this.#data.bufferedAmount < MAX_FLYING / 4; }
+
+  send(text) { this.#data.send(text); }
+
+  /** Waits for room. What cannot be sent because the channel has closed is lost. */
+  async sendBinary(bytes) {
+    while (this.#isInUse && !this.hasRoom)
+      await new Promise(resolve => this.#wantRoom.push(resolve));
+
+    if (this.#isInUse && this.#data.readyState === "open")
+      this.#data.send(bytes);
+  }
+
+  /** Returns false if the relay has to carry the message. On a full channel it is dropped, because a newer one will follow. */
+  sendNewest(text) {
+    if (!this.isOpen || this.#lossy?.readyState !== "open" || text.length > MAX_PIECE)
+      return false;
+
+    if (this.#lossy.bufferedAmount < MAX_PIECE)
+      this.#lossy.send(text);
+
+    return true;
+  }
+
+  offer() { this.#attempt(() => this.#describe("offer")); }
+
+  signal({ offer, answer, candidate }) {
+    this.#attempt(async () => {
+      if (candidate)
+        return this.#connection.addIceCandidate(candidate);
+
+      // Without either, the peer has closed the channel. Then this fails, too.
+      await this.#connection.setRemoteDescription(offer ?? answer);
+      if (offer)
+        await this.#describe("answer");
+    });
+  }
+
+  close({ isSilent = false } = {}) {
+    if (!this.#isInUse)
+      return;
+
+    // On a dead path, the peer would not notice.
+    if (this.isOpen && !isSilent)
+      this.#peer.post({ type: "webrtc-close" });
+
+    this.#connection.close();
+    this.#peer.closed(this.isOpen && !isSilent);
+    this.#reportRoom();
+  }
+
+  get #isInUse() { return this.#peer.channel === this; }
+
+  #reportRoom() { this.#wantRoom.splice(0).forEach(resolve => resolve()); }
+
+  #attempt(action) { action().catch(() => this.close()); }
+
+  async #describe(kind) {
+    await this.#connection.setLocalDescription();
+    this.#peer.post({ type: `webrtc-${kind}`, [kind]: this.#connection.localDescription });
+  }
+
+  /** Looks again and again: at first, the browser may not know that the path leads through a TURN server. */
+  async #findPath() {
+    const stats = await this.#connection.getStats();
+    const all = [...stats.values()];
+    const transport = all.find(({ selectedCandidatePairId }) => selectedCandidatePairId);
+
+    // Not all browsers tell which pair is in use.
+    const pair = stats.get(transport?.selectedCandidatePairId) ?? all.find(({ nominated, state }) => nominated && state === "succeeded");
+    const ends = [pair?.localCandidateId, pair?.remoteCandidateId];
+    const path = ends.some(id => stats.get(id)?.candidateType === "relay") ? "turn" : "direct";
+    if (!this.#isInUse)
+      return;
+
+    setTimeout(() => this.#attempt(() => this.#findPath()), PATH_PAUSE);
+    if (path !== this.path) {
+      this.path = path;
+      this.#peer.changePath();
+    }
+  }
+}

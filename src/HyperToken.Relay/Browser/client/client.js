@@ -1,0 +1,274 @@
+import { Speech } from "./broadcasts.js";
+import { sendFile } from "./file-sender.js";
+import { Outbox } from "./outbox.js";
+import { isBinary, payloadOf, textFor, writeMessage } from "./payloads.js";
+import { PeerList } from "./peer-list.js";
+import { Presence } from "./presence.js";
+import { RelayConnection } from "./relay-connection.js";
+import { Rooms } from "./rooms.js";
+import { PATIENCE, RELAY_FRAME, toPeer } from "./shared.js";
+import { SharedState } from "./state.js";
+
+/** Types with a meaning for relays. */
+const RESERVED = /^(welcome|p2p|(peer|room|relay|hypertoken):.*)$/;
+const MAX_BROADCAST = 5 << 20;
+const REPORT_PAUSE = 30_000;
+
+/** Carries out the calls of the page, and hands the relay's messages to the parts that they concern. */
+export class Client {
+  id = null;
+  room = null;
+  speech = new Speech(1);
+  welcome = {};
+
+  /** The id at this relay. Others give others, but the `id` stays. */
+  address = null;
+
+  peers = new PeerList(this);
+  presence = new Presence(this);
+  state = new SharedState(this);
+  outbox = new Outbox();
+  closing = new AbortController();
+
+  #relay;
+  #eager = new Set();
+  #isFlushing = false;
+  #isLinksTurn = false;
+  #lastError;
+  #lastNewest = 0;
+  #reportedAt = Date.now();
+  #ticker;
+
+  constructor(address, options, emit) {
+    if (typeof options !== "object")
+      throw new TypeError("The options are no object.");
+
+    const { me = null, relays = [], direct = true } = options;
+    this.emit = emit;
+    this.canBeDirect = direct && "RTCPeerConnection" in globalThis;
+    this.presence.me = me;
+    this.rooms = new Rooms(this, options);
+    this.ready = this.rooms.ready;
+    this.#relay = new RelayConnection([address, ...relays], options, this);
+    this.#ticker = setInterval(() => this.#tick(), 1000);
+
+    // Browsers keep a page for the back button, with its connections open. To the others it would still be there.
+    const on = (type, listener) => globalThis.addEventListener?.(type, listener, this.closing);
+    on("pagehide", ({ persisted }) => persisted ? this.#sayGoodbye({ room: this.room, mayReturn: true }) : this.close());
+    on("pageshow", ({ persisted }) => persisted && this.#return());
+    for (const type of ["online", "offline", "visibilitychange"])
+      on(type, () => this.#relay.checkNow());
+  }
+
+  /** What was said before goes first, then the goodbyes. */
+  close() {
+    if (this.closing.signal.aborted)
+      return;
+
+    const error = this.#lastError = new Error("This client was closed.");
+    this.closing.abort(error);
+    clearInterval(this.#ticker);
+    this.#sayGoodbye({});
+    this.peers.end(error);
+    this.room = null;
+    this.presence.end();
+    this.rooms.end(error);
+    this.outbox.clear(error);
+  }
+
+  async askRelay(message) {
+    this.closing.signal.throwIfAborted();
+    await this.post(JSON.stringify(message));
+  }
+
+  async send(id, type, payload = null, options) {
+    const peer = this.#receiver(id);
+    if (isBinary(payload) && !options?.newestOnly) {
+      if (!peer?.version)
+        throw new Error(`${id} takes no files.`);
+
+      return sendFile(this, [peer], type, payload, { ...options, isBroadcast: false });
+    }
+
+    const message = options?.newestOnly ? { type, payload, newest: ++this.#lastNewest } : { type, payload };
+    const text = textFor([peer], writeMessage(message), message);
+    if (!options?.newestOnly)
+      await (peer?.version ? peer.push(text) : this.post(toPeer(id, text)));
+    else if (!peer?.channel?.sendNewest(text))
+      await this.post(toPeer(peer?.address ?? id, text), { replaces: `${id} ${type}` });
+  }
+
+  async request(id, type, payload = null, { timeout = PATIENCE } = {}) {
+    const peer = this.#receiver(id);
+    if (!peer?.isCurrent)
+      throw new Error(`${id} takes no requests.`);
+
+    return payloadOf(await peer.questions.ask({ type, payload }, timeout));
+  }
+
+  async broadcast(type, payload = null, options) {
+    if (RESERVED.test(type))
+      throw new TypeError(`'${type}' has a meaning for relays.`);
+
+    const message = options?.newestOnly ? { type, payload, newest: ++this.#lastNewest, isBroadcast: true } : { type, payload };
+    const written = isBinary(payload) && !options?.newestOnly ? null : writeMessage(message);
+    if (written?.length > MAX_BROADCAST)
+      throw new RangeError("This is too long for a broadcast. Make it a Blob.");
+
+    // The message is for the room that was asked for before it.
+    if (this.rooms.isChanging)
+      await this.rooms.waitForChange();
+
+    this.closing.signal.throwIfAborted();
+    const { audience } = this.peers;
+    if (!written)
+      return sendFile(this, audience.filter(peer => peer.version), type, payload, { ...options, isBroadcast: true });
+
+    const text = textFor(audience, written, message);
+    const item = options?.newestOnly ? null : this.speech.add(text);
+    const direct = audience.filter(peer => item ? peer.tellDirectly(item) : peer.channel?.sendNewest(text)).map(peer => peer.address);
+    if (!this.room || direct.length === 0 || direct.length < audience.length)
+      await this.post(item ?? text, { direct: JSON.stringify(direct), isNumbered: item !== null, replaces: !item && `${this.speech.stream} ${type}` });
+  }
+
+  /** Not everybody looks at the promise, so a failure is an event, too. */
+  report(promise) {
+    promise.catch(error => error === this.#lastError || this.emit("error", this.#lastError = error));
+    return promise;
+  }
+
+  post(text, more) {
+    this.flushSoon();
+    return this.outbox.add({ text, ...more });
+  }
+
+  wake(peer) {
+    this.#eager.add(peer);
+    this.flushSoon();
+  }
+
+  /** Everything said in one go travels together. */
+  flushSoon() {
+    if (this.#isFlushing)
+      return;
+
+    this.#isFlushing = true;
+    queueMicrotask(() => {
+      this.#isFlushing = false;
+      [...this.#eager].filter(peer => peer.flush()).forEach(peer => this.#eager.delete(peer));
+      this.#relay.flush();
+    });
+  }
+
+  /** Returns the next texts for the relay. Links and everything else take turns, so that a busy link does not hold up the rest. */
+  next() {
+    this.#isLinksTurn = !this.#isLinksTurn;
+    return this.#isLinksTurn && this.#nextFrame() || this.#nextEntry() || this.#nextFrame();
+  }
+
+  /** Takes the relay's welcome, and the time for which this client has heard nothing. */
+  opened(welcome, silence) {
+    const hasMoved = this.address !== null && this.address !== welcome.peerId;
+    this.welcome = welcome;
+    this.address = welcome.peerId;
+
+    // Friends will recognize this client at its new address.
+    if (this.peers.friends.length === 0)
+      this.id = this.address;
+    if (hasMoved && silence > PATIENCE)
+      this.presence.resign();
+
+    this.rooms.opened();
+    this.peers.reconnect(hasMoved);
+    this.emit("open", { id: this.id, address: this.address });
+    this.flushSoon();
+  }
+
+  received(message) {
+    const { type, fromPeerId, payload } = message;
+    if (fromPeerId === this.address && type === "p2p" && payload?.type === "hypertoken:echo")
+      this.rooms.echoed();
+    else if (fromPeerId)
+      this.guard(fromPeerId, () => this.peers.heard(message));
+    else if (/^(peer|room):/.test(type))
+      this.rooms.received(message);
+    else if (type === "relay:ice")
+      this.welcome.iceServers = message.iceServers;
+    else if (message.cmd === "error")
+      this.emit("error", new Error(message.message));
+    else if (type?.startsWith("relay:"))
+      this.emit("relay", message);
+  }
+
+  /** Handles what another client has sent, which may be anything. */
+  guard(sender, handle) {
+    try {
+      handle();
+    } catch (error) {
+      this.emit("error", new Error(`${sender} has sent nonsense.`, { cause: error }));
+    }
+  }
+
+  /** Returns nothing for a client that this one does not know. */
+  #receiver(id) {
+    this.closing.signal.throwIfAborted();
+    if (!id || typeof id !== "string")
+      throw new TypeError("The id of the peer is missing.");
+
+    return this.peers.find(id);
+  }
+
+  #sayGoodbye(bye) {
+    this.#eager.clear();
+    const texts = [];
+    for (let next; this.#relay.isOpen && (next = this.next());)
+      texts.push(...next);
+
+    this.peers.all.filter(peer => peer.link && !peer.dormantSince).forEach(peer => texts.push(...peer.leave(bye)));
+    this.#relay.close(texts);
+    this.peers.all.forEach(peer => peer.channel?.close({ isSilent: true }));
+  }
+
+  #return() {
+    this.presence.resign();
+    this.#relay.reopen();
+  }
+
+  #nextFrame() {
+    for (const peer of this.#eager) {
+      this.#eager.delete(peer);
+      const frame = peer.next(RELAY_FRAME);
+      if (frame) {
+        this.#eager.add(peer);
+        return [toPeer(peer.address, frame)];
+      }
+    }
+  }
+
+  #nextEntry() {
+    // What follows a request is for the new room.
+    if (this.rooms.isAsking)
+      return undefined;
+
+    // Clients of other kinds need each broadcast on its own. Outside rooms, they may be anywhere.
+    const entry = this.outbox.next(this.room && this.peers.audience.every(peer => peer.version));
+    return entry?.request ? this.rooms.ask(entry.request) : entry && [entry.text];
+  }
+
+  /** Browsers call this once a minute in a hidden page, so everything compares times. */
+  #tick() {
+    const now = Date.now();
+    this.peers.tick(now);
+    this.rooms.tick(now);
+    this.state.fetch();
+    this.presence.update();
+    this.#relay.check();
+    if (Math.abs(now - this.#reportedAt) < REPORT_PAUSE || !this.#relay.isOpen || !("rateLimit" in this.welcome))
+      return;
+
+    // The relay counts paths, and gives out new passwords for TURN servers.
+    this.#reportedAt = now;
+    this.post(JSON.stringify({ type: "relay:paths", payload: this.peers.countPaths() }));
+    this.post('{"type":"relay:ice"}');
+  }
+}

@@ -1,0 +1,159 @@
+import { ignore, PATIENCE, randomText, VERSION } from "./shared.js";
+
+const MAX_RELAYS = 16;
+
+// Times in milliseconds.
+const FIRST_PAUSE = 500;
+const MAX_PAUSE = 30_000;
+const HEAD_START = 1000;
+const ATTEMPT_LIMIT = 20_000;
+
+/**
+ * Finds a relay that answers. Each round tries the last one first, because that knows this client; then those that the page has
+ * named, and then those that relays have. An address that stays silent holds up the next for a second only.
+ */
+export class Dialer {
+  #client;
+  #token;
+  #Socket;
+  #onWelcome;
+  #relays = [];
+  #last = null;
+  #untried = [];
+  #failures = 0;
+  #pause = FIRST_PAUSE;
+  #timer;
+
+  constructor(addresses, { token = undefined, WebSocket = globalThis.WebSocket }, client, onWelcome) {
+    this.#client = client;
+    this.#token = token;
+    this.#Socket = WebSocket;
+    this.#onWelcome = onWelcome;
+    addresses.forEach(address => this.#add(address, true));
+  }
+
+  /** Takes the addresses that a relay has named. A page with HTTPS cannot use those without. */
+  learn(addresses) {
+    const usable = globalThis.location?.protocol === "https:" ? /^wss:|^ws:\/\/(localhost|127\.0\.0\.1)[:/]/ : /^wss?:/;
+    addresses.filter(address => usable.test(address)).forEach(address => this.#add(address, false));
+  }
+
+  /** Tries at once. Attempts from before may have begun on a network that is gone. */
+  dialNow() {
+    this.stop();
+    this.forgive();
+    this.#beginRound();
+  }
+
+  dialSoon() {
+    this.#after(this.#pause * (0.5 + Math.random()), () => this.#beginRound());
+    this.#pause = Math.min(this.#pause * 2, MAX_PAUSE);
+  }
+
+  /** Begins with short pauses again. */
+  forgive() { this.#pause = FIRST_PAUSE; }
+
+  stop() {
+    clearTimeout(this.#timer);
+    this.#relays.forEach(relay => this.#end(relay)?.close(1000));
+  }
+
+  /** Each relay gets another session: whoever knows it can take the client's place. */
+  #add(address, isGiven) {
+    if (!/^(ws|http)s?:/i.test(address))
+      throw new TypeError(`${address} is no address of a relay.`);
+
+    const url = new URL(address);
+    url.protocol = url.protocol.replace("http", "ws");
+    const { href } = url;
+    if (this.#relays.some(relay => relay.href === href))
+      return;
+
+    url.searchParams.set("hypertoken-session", randomText());
+    if (this.#token)
+      url.searchParams.set("token", this.#token);
+
+    // The relays that were named last are the most likely to run still.
+    const given = this.#relays.filter(relay => relay.isGiven).length;
+    this.#relays.splice(given, 0, { href, url, isGiven });
+    this.#relays.splice(given + MAX_RELAYS).forEach(relay => this.#end(relay)?.close(1000));
+  }
+
+  #beginRound() {
+    this.#untried = [...new Set([this.#last, ...this.#relays])].filter(relay => this.#relays.includes(relay) && !relay.socket);
+    this.#tryNext();
+  }
+
+  #tryNext() {
+    const relay = this.#untried.shift();
+    if (this.#untried.length > 0)
+      this.#after(this.#last ? HEAD_START : PATIENCE, () => this.#tryNext());
+    else
+      this.dialSoon();
+
+    if (relay)
+      this.#try(relay);
+  }
+
+  #try(relay) {
+    relay.url.searchParams.set("hypertoken-client", VERSION + Number(this.#client.presence.me !== null));
+    try {
+      if (!this.#Socket)
+        throw new Error('There is no WebSocket. In Node.js 20, pass that of the package "ws" as the option WebSocket.');
+
+      const socket = relay.socket = new this.#Socket(relay.url.href);
+      relay.timer = setTimeout(() => this.#failed(relay), ATTEMPT_LIMIT);
+      socket.onerror = ignore;
+      socket.onclose = ({ reason }) => this.#failed(relay, reason);
+      socket.onmessage = ({ data }) => {
+        this.#end(relay);
+        this.stop();
+        this.#last = relay;
+        this.#failures = 0;
+        this.#onWelcome(socket, JSON.parse(data));
+      };
+    } catch ({ message }) {
+      // The page may not have added its listeners yet.
+      queueMicrotask(() => this.#failed(relay, message));
+    }
+  }
+
+  #failed(relay, reason) {
+    this.#end(relay)?.close(1000);
+    if (this.#client.closing.signal.aborted)
+      return;
+
+    if (this.#untried.length > 0)
+      this.#tryNext();
+    if (reason)
+      this.#client.emit("error", new Error(reason));
+    else if (++this.#failures === this.#relays.length + 1)
+      this.#explain(this.#last ?? this.#relays[0], relay);
+  }
+
+  /** Browsers do not say why a WebSocket has failed, but they do for a plain request. */
+  async #explain(usual, last) {
+    const answer = await fetch(usual.url.href.replace("ws", "http"), { signal: AbortSignal.timeout(PATIENCE / 5) }).catch(ignore);
+    if (this.#failures > 0 && !this.#client.closing.signal.aborted) {
+      this.#client.emit("error", new Error(answer && answer.status === 401
+        ? `The relay at ${usual.href.replace(/\?.*/, "")} wants a token, and this client has none or a wrong one.`
+        : `No relay answers. The last was ${last.href}.`));
+    }
+  }
+
+  /** Stops watching an attempt, and returns its socket. */
+  #end(relay) {
+    const { socket, timer } = relay;
+    clearTimeout(timer);
+    relay.socket = null;
+    if (socket)
+      socket.onclose = socket.onmessage = null;
+
+    return socket;
+  }
+
+  #after(pause, action) {
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(action, pause);
+  }
+}

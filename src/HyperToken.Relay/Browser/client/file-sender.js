@@ -1,0 +1,117 @@
+import { MAX_FILES } from "./file-receiver.js";
+import { ignore, quiet, toBase64 } from "./shared.js";
+
+// Sizes in bytes: of the chunks that are read and confirmed, and of their parts on each way.
+const CHUNK = 1_200_000;
+const LINK_PART = 24_000;
+const BINARY_PART = 60_000;
+const RELAY_PART = 240_000;
+
+const CHUNKS_IN_FLIGHT = 2;
+
+let lastFile = 0;
+
+/**
+ * Sends binary content chunk by chunk. Where it can, it takes a shortcut that may lose parts: one broadcast through the relay for
+ * several receivers, or plain bytes on a data channel for one. Each receiver then says what it has, and gets the rest over its link.
+ */
+export async function sendFile(client, peers, type, content, { isBroadcast, onProgress = undefined }) {
+  const blob = content instanceof Blob ? content : new Blob([content]);
+  const { size } = blob;
+  if (size > MAX_FILES)
+    throw new RangeError(`A file can have ${MAX_FILES >> 20} MiB.`);
+
+  const file = ++lastFile;
+  const { speech } = client;
+  const sent = new Map(peers.map(peer => [peer, 0]));
+  const current = peers.filter(peer => peer.isCurrent);
+  const sharing = client.room && current.length > 1 ? current : [];
+  const read = at => quiet(blob.slice(at, at + CHUNK).arrayBuffer());
+
+  // A link keeps this item also for a peer that is dormant.
+  const abort = peer => sent.delete(peer) && peer.link?.push(JSON.stringify({ file, isOver: true })) && client.wake(peer);
+
+  // A broadcast is for those who stay.
+  const forEachPeer = send => quiet(Promise.all([...sent.keys()].map(peer => send(peer).catch(error => {
+    abort(peer);
+    if (!isBroadcast || peer.isHere)
+      throw error;
+  }))));
+
+  function progress(peer, bytes) {
+    if (sent.get(peer) < bytes) {
+      sent.set(peer, bytes);
+      onProgress?.({ sent: Math.min(...sent.values()), size });
+    }
+  }
+
+  try {
+    const inFlight = [];
+    let next = read(0);
+    await forEachPeer(peer => peer.push(JSON.stringify({ file, type, name: content.name, mime: content.type, size, isBroadcast })));
+    for (let at = 0; at < size && sent.size > 0; at += CHUNK) {
+      const chunk = { file, at, bytes: new Uint8Array(await next) };
+      next = read(at + CHUNK);
+      const sharers = sharing.filter(peer => sent.has(peer) && client.speech === speech);
+      if (sharers.length > 0)
+        await shareChunk(client, sharers, chunk);
+
+      inFlight.push(forEachPeer(peer => sendChunk(peer, chunk, sharers.includes(peer), bytes => progress(peer, bytes))));
+      if (inFlight.length > CHUNKS_IN_FLIGHT)
+        await inFlight.shift();
+    }
+
+    await Promise.all(inFlight);
+  } catch (error) {
+    peers.forEach(abort);
+    throw error;
+  }
+}
+
+function* partsOf({ at, bytes }, length, from = at) {
+  for (let start = Math.max(from, at); start < at + bytes.length; start += length)
+    yield { at: start, part: bytes.subarray(start - at, start - at + length) };
+}
+
+/** Relays leave out the clients that a broadcast names as reached. */
+async function shareChunk(client, sharers, chunk) {
+  for (const { at, part } of partsOf(chunk, RELAY_PART)) {
+    const others = client.peers.audience.filter(peer => !sharers.includes(peer)).map(peer => peer.address);
+    const text = JSON.stringify({ type: "hypertoken:file", payload: { file: chunk.file, at, part: toBase64(part) } });
+    if (!client.rooms.isChanging)
+      await client.post(text, { direct: JSON.stringify(others) }).catch(ignore);
+  }
+}
+
+async function sendChunk(peer, chunk, isShared, progress) {
+  const { file, at, bytes } = chunk;
+  const isDirect = !isShared && peer.isCurrent && peer.channel?.isOpen;
+  if (isDirect)
+    await inTurn(peer, () => sendBinary(peer.channel, chunk));
+
+  const received = isShared || isDirect ? (await peer.questions.ask({ file, upTo: at + bytes.length })).payload : at;
+  if (!(received >= at + bytes.length)) {
+    await inTurn(peer, () => Promise.all([...partsOf(chunk, LINK_PART, received)].map(({ at: start, part }) =>
+      peer.push(JSON.stringify({ file, at: start, part: toBase64(part) })).then(() => isShared || isDirect || progress(start + part.length)))));
+  }
+
+  progress(at + bytes.length);
+}
+
+async function sendBinary(channel, chunk) {
+  for (const { at, part } of partsOf(chunk, BINARY_PART)) {
+    const message = new Uint8Array(8 + part.length);
+    const head = new DataView(message.buffer);
+    head.setUint32(0, chunk.file);
+    head.setUint32(4, at);
+    message.set(part, 8);
+    await channel?.sendBinary(message);
+  }
+}
+
+/** Files take turns chunk by chunk: all at once would be too much, and a small one should not wait for a large one. */
+function inTurn(peer, send) {
+  const sent = peer.fileTurn.then(send);
+  peer.fileTurn = sent.catch(ignore);
+  return sent;
+}

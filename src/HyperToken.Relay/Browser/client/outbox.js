@@ -1,0 +1,50 @@
+import { failure, MAX_WAITING, quiet, RELAY_FRAME } from "./shared.js";
+
+/** The messages that wait for the relay. */
+export class Outbox {
+  #entries = [];
+  #size = 0;
+
+  /** With a broadcast, `direct` names those who do not need it. An entry takes the place of a waiting one with the same `replaces`. */
+  add(entry) {
+    const older = entry.replaces && this.#entries.find(({ replaces }) => replaces === entry.replaces);
+    if (older) {
+      this.#size += entry.text.length - older.text.length;
+      return Object.assign(older, entry).sent;
+    }
+
+    if (this.#size + entry.text.length > MAX_WAITING)
+      return failure(new Error("Too much waits for the relay."));
+
+    this.#size += entry.text.length;
+    this.#entries.push(entry);
+    return entry.sent = quiet(new Promise((resolve, reject) => Object.assign(entry, { resolve, reject })));
+  }
+
+  addFirst(request) { this.#entries.unshift({ text: "", request }); }
+
+  next(canPack) {
+    const direct = this.#entries[0]?.direct;
+    const fits = entry => entry?.isNumbered && entry.direct === direct;
+    let count = 1;
+    for (let size = 0; canPack && fits(this.#entries[0]) && size < RELAY_FRAME && fits(this.#entries[count]); count++)
+      size += this.#entries[count].text.length;
+
+    const entries = this.#entries.splice(0, count);
+    const texts = entries.map(({ text, resolve }) => {
+      this.#size -= text.length;
+      resolve?.();
+      return text;
+    });
+    if (!direct)
+      return entries[0];
+
+    const message = count > 1 ? `{"type":"hypertoken:broadcasts","payload":[${texts}]` : texts[0].slice(0, -1);
+    return { text: `${message},"directPeerIds":${direct}}` };
+  }
+
+  clear(error) {
+    this.#size = 0;
+    this.#entries.splice(0).forEach(({ request, reject }) => (request ?? { reject }).reject(error));
+  }
+}

@@ -1,0 +1,252 @@
+import { payloadOf } from "./payloads.js";
+import { Peer } from "./peer.js";
+import { PATIENCE, SMALL_GROUP } from "./shared.js";
+
+const MAX_CHANNELS = 32;
+const MAX_DORMANT = 100;
+
+// Times in milliseconds.
+const INTRODUCTION_LIMIT = 1500;
+const IDLE_LIMIT = 60_000;
+const DORMANT_LIMIT = 86_400_000;
+
+/** The other clients: who is in the room, who may come back, and who is the same one at a new address. */
+export class PeerList {
+  #client;
+  #byAddress = new Map();
+  #gone = [];
+  #movedAt = -Infinity;
+
+  /** Whether the page has looked at the round trips since the last tick. Only then are they worth messages. */
+  #isWatched = false;
+
+  constructor(client) { this.#client = client; }
+
+  get all() { return [...this.#byAddress.values()]; }
+
+  /** Those who hear this client's broadcasts, as far as it knows. */
+  get audience() { return this.all.filter(peer => peer.isHere); }
+
+  get friends() { return this.all.filter(peer => peer.theirKey); }
+
+  get takesChannels() { return this.#client.canBeDirect && this.all.filter(peer => peer.channel).length < MAX_CHANNELS; }
+
+  describe() {
+    this.#isWatched = true;
+    return new Map(this.audience.filter(peer => peer.member.isAnnounced).map(({ id, path, link, member }) =>
+      [id, { path, roundTrip: link?.roundTrip ?? null, me: member.me, isHost: member.isHost }]));
+  }
+
+  countPaths() {
+    const linked = this.all.filter(peer => peer.link?.roundTrip !== undefined && !peer.dormantSince);
+    const counts = { roundTrip: 0, relay: 0, direct: 0, turn: 0 };
+    for (const { path, link } of linked) {
+      counts[path]++;
+      counts.roundTrip += Math.round(link.roundTrip / linked.length);
+    }
+
+    return counts;
+  }
+
+  /** Returns the peer with an id or an address. It throws for one that is known to have left. */
+  find(id) {
+    const peer = this.#byAddress.get(id) ?? this.all.find(each => each.id === id);
+    if (peer ? peer.dormantSince : this.#gone.includes(id))
+      throw new Error(`${id} has left.`);
+
+    return peer;
+  }
+
+  /** Returns the peer at an address, which may be new. Its version is 0 for clients of other kinds. */
+  at(address, version = 0) {
+    let peer = this.#byAddress.get(address);
+    if (!peer) {
+      peer = new Peer(this.#client, address);
+      peer.held = version && this.friends.length > 0 ? [] : null;
+      this.#byAddress.set(address, peer);
+    }
+
+    peer.version = Math.max(peer.version, version);
+    return peer;
+  }
+
+  /** Takes the relay's list of all who are in the room. */
+  gather(members) {
+    this.audience.filter(peer => !members.has(peer.address)).forEach(peer => this.left(peer.address));
+    members.forEach((version, address) => this.meet(this.at(address, version), members.size));
+  }
+
+  meet(peer, size = this.audience.length + Number(!peer.isHere)) {
+    const isSmall = size <= SMALL_GROUP;
+    peer.leftAt = 0;
+    if (!peer.isHere) {
+      peer.enter();
+      if (!peer.held)
+        peer.member.join(isSmall || this.#client.room);
+    }
+
+    if (!peer.held && (isSmall ? peer.version : peer.isCurrent && this.#client.presence.hasNews))
+      peer.greet();
+    else if (peer.held && this.#hasJustMoved && crypto.subtle)
+      peer.prove(this.friends);
+
+    this.#client.presence.updateSoon();
+  }
+
+  /** The relay says that a client has left. A friend may be on its way to another relay. */
+  left(address) {
+    const peer = this.#byAddress.get(address);
+
+    // It may have spoken and left at once.
+    if (peer?.held && !peer.isChecked)
+      this.#introduce(peer);
+
+    if (peer?.isHere && peer.theirKey)
+      peer.leftAt ||= Date.now();
+    else if (peer)
+      this.part(peer);
+  }
+
+  part(peer) {
+    const { isHere } = peer;
+    peer.isHere = false;
+    peer.leftAt = peer.greeted = 0;
+    if (!peer.link)
+      this.#byAddress.delete(peer.address);
+    if (!isHere)
+      return;
+
+    if (!peer.held)
+      peer.member.leave(peer.dormantSince);
+
+    this.#client.presence.parted();
+  }
+
+  /** Lets a friend leave, but keeps what both have heard of each other, so that neither misses anything if it returns. */
+  putToSleep(peer) {
+    if (!peer.link.isLight)
+      return this.forget(peer, true);
+
+    peer.fallAsleep();
+    this.part(peer);
+    const dormant = this.all.filter(each => each.dormantSince).sort((one, other) => other.dormantSince - one.dormantSince);
+    dormant.slice(MAX_DORMANT).forEach(each => this.forget(each, true));
+  }
+
+  forget(peer, hasLeft) {
+    if (hasLeft)
+      this.#gone = [peer.id, ...this.#gone.slice(0, 999)];
+
+    this.part(peer);
+    this.#byAddress.delete(peer.address);
+    peer.end(new Error(`${peer.id} has left.`));
+  }
+
+  leaveRoom(next) {
+    for (const peer of this.all) {
+      if (peer.isHere && peer.link)
+        peer.push(JSON.stringify({ bye: { room: this.#client.room } }));
+      if (peer.dormantSince)
+        this.forget(peer, true);
+      else if (peer.isHere)
+        this.part(peer);
+
+      peer.listenIn(next);
+    }
+  }
+
+  reconnect(hasMoved) {
+    this.#movedAt = hasMoved ? Date.now() : this.#movedAt;
+    this.all.filter(peer => !peer.dormantSince).forEach(peer => peer.reconnect(this.#hasJustMoved));
+  }
+
+  /** Takes a message that has come through a relay. */
+  heard(message) {
+    const { fromPeerId: from, targetPeerId, type, payload } = message;
+    const kind = type === "p2p" ? payload?.type : undefined;
+    const broadcasts = type === "hypertoken:broadcasts" ? payload : message.broadcast && [message];
+    const peer = broadcasts || kind === "hypertoken:link" ? this.at(from, 1) : this.#byAddress.get(from);
+    if (peer?.held && !peer.isChecked && kind === "hypertoken:link") {
+      if (payload.was)
+        return this.#recognize(peer, payload.was);
+
+      this.#introduce(peer);
+    }
+
+    if (peer?.held)
+      peer.held.push(message);
+    else if (broadcasts)
+      broadcasts.forEach(item => peer.hear(item));
+    else if (kind === "hypertoken:link")
+      peer.receive(payload);
+    else if (kind?.startsWith?.("webrtc-"))
+      peer?.signal(payload);
+    else if (type === "hypertoken:file" && peer?.isCurrent)
+      peer.files.take(payload);
+    else
+      this.#heardPlain(peer, from, kind && "payload" in payload ? payload : message, !targetPeerId);
+  }
+
+  tick(now) {
+    for (const peer of this.all) {
+      if (peer.leftAt && now - peer.leftAt > PATIENCE && peer.path === "relay")
+        this.putToSleep(peer);
+      else if (peer.dormantSince ? now - peer.dormantSince > DORMANT_LIMIT : !peer.isHere && now - peer.heardAt > IDLE_LIMIT)
+        this.forget(peer, peer.dormantSince);
+      else if (peer.held && now - peer.heardAt > INTRODUCTION_LIMIT)
+        this.#introduce(peer);
+      else if (!peer.dormantSince)
+        peer.tick(now, this.#isWatched);
+    }
+
+    this.#isWatched = false;
+  }
+
+  end(error) {
+    this.#byAddress.forEach(peer => peer.end(error));
+    this.#byAddress.clear();
+  }
+
+  get #hasJustMoved() { return Date.now() - this.#movedAt < IDLE_LIMIT; }
+
+  /** Clients of other kinds may put further fields beside the payload of a message for one peer. */
+  #heardPlain(peer, from, item, isBroadcast) {
+    if (item.newest && peer?.isCurrent)
+      return peer.hearNewest({ ...item, isBroadcast });
+
+    const detail = { ...isBroadcast || item.fromPeerId === from ? { type: item.type } : item, payload: payloadOf(item), isBroadcast };
+    if (peer)
+      peer.tell("message", detail);
+    else
+      this.#client.emit("message", { ...detail, from });
+  }
+
+  async #recognize(newcomer, proofs) {
+    newcomer.isChecked = true;
+    for (const friend of this.friends) {
+      if (!String(proofs).includes(await friend.proofFrom(newcomer.address)))
+        continue;
+
+      this.#byAddress.delete(friend.address);
+      this.#byAddress.set(newcomer.address, friend);
+      friend.address = newcomer.address;
+      this.meet(friend);
+      friend.reconnect(this.#hasJustMoved);
+      return this.#release(newcomer.held);
+    }
+
+    this.#introduce(newcomer);
+  }
+
+  #introduce(newcomer) {
+    const { held, isHere } = newcomer;
+    newcomer.held = null;
+    newcomer.isHere = false;
+    if (isHere)
+      this.meet(newcomer);
+
+    this.#release(held);
+  }
+
+  #release(held) { held?.forEach(message => this.#client.guard(message.fromPeerId, () => this.heard(message))); }
+}

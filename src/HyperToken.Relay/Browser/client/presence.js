@@ -1,0 +1,219 @@
+import { readFrozen } from "./payloads.js";
+import { PATIENCE, SMALL_GROUP, stampAfter, VERSION } from "./shared.js";
+
+const MAX_ME = 16 << 10;
+
+// A newcomer waits so many milliseconds for all members to answer, and so many for the first.
+const ANSWERS_LIMIT = 2000;
+const FIRST_ANSWER_LIMIT = 5000;
+
+/** Tells the members of the room who this client is, and finds out whether it is the oldest. Greetings carry its *profile*. */
+export class Presence {
+  isHost = false;
+
+  /** Ends when the members have answered, and the client has the room's state. */
+  arrived = Promise.resolve();
+
+  #client;
+  #me = null;
+
+  /** The lowest rank in a room is the host's. A newcomer has none until it knows those of the others. */
+  #rank = null;
+  #arrival = null;
+  #isDue = false;
+
+  constructor(client) { this.#client = client; }
+
+  get me() { return this.#me; }
+
+  set me(me) {
+    const text = JSON.stringify(me ?? null);
+    if (text.length > MAX_ME)
+      throw new RangeError(`'me' can have ${MAX_ME} characters of JSON.`);
+
+    this.#me = readFrozen(text);
+    this.#publish();
+  }
+
+  get profile() { return { me: this.#me, rank: this.#rank, isHost: this.isHost, digest: this.#client.state.digest }; }
+
+  /** Whether this client has something for every member, so that it greets them even in a large room. */
+  get hasNews() { return this.#client.room && (this.#me !== null || !this.#client.state.isEmpty); }
+
+  /** Makes the client the youngest at its next arrival. The others have seen it leave, and may have a new host. */
+  resign() {
+    this.#rank = null;
+    this.end();
+    this.updateSoon();
+  }
+
+  /** Asks the members for their profiles: all of a small room, and two of a large one. */
+  arrive() {
+    if (this.#rank !== null)
+      return;
+
+    const members = this.#members;
+    const asked = members.length > SMALL_GROUP ? members.sort(() => Math.random() - 0.5).slice(0, this.#client.room ? 2 : 0) : members;
+    members.forEach(({ member }) => member.wasBefore = true);
+    this.end();
+    this.arrived = new Promise(resolve => this.#arrival = { resolve, asked, since: Date.now() });
+    asked.filter(peer => !peer.held).forEach(peer => peer.greet());
+    this.update();
+  }
+
+  /** A member that leaves may have told its last changes of the state to some only. */
+  parted() {
+    if (!this.#client.state.isEmpty)
+      queueMicrotask(() => this.#publish());
+
+    this.updateSoon();
+  }
+
+  updateSoon() {
+    if (!this.#isDue)
+      queueMicrotask(() => this.update());
+
+    this.#isDue = true;
+  }
+
+  update() {
+    this.#isDue = false;
+    const hasArrived = this.#arrival && this.#isAnswered();
+    if (hasArrived) {
+      this.#rank = stampAfter(Math.max(0, ...this.#members.map(({ member }) => member.rank)));
+      this.end();
+    }
+
+    const wasHost = this.isHost;
+    this.isHost = this.#rank !== null && !this.#members.some(({ member, id }) => member.isOlderThan(this.#rank, id < this.#client.id));
+    if (hasArrived || this.isHost !== wasHost)
+      this.#publish();
+    if (this.isHost !== wasHost && !this.#client.closing.signal.aborted)
+      this.#client.emit("host", { isHost: this.isHost });
+  }
+
+  end() {
+    this.#arrival?.resolve();
+    this.#arrival = null;
+  }
+
+  get #members() { return this.#client.peers.audience.filter(peer => peer.isCurrent); }
+
+  #isAnswered() {
+    const { asked, since } = this.#arrival;
+    const here = asked.filter(peer => this.#members.includes(peer) && !peer.leftAt);
+    const answers = here.filter(({ member }) => member.heardAt >= since).length;
+    const waited = Date.now() - since;
+    return this.#client.state.isAwaited ? waited > PATIENCE : answers === here.length || waited > (answers > 0 ? ANSWERS_LIMIT : FIRST_ANSWER_LIMIT);
+  }
+
+  #publish() {
+    const members = this.#members.filter(peer => !peer.held);
+    const receivers = members.filter(peer => peer.link || members.length <= SMALL_GROUP || this.hasNews);
+    const item = receivers.length > 0 && JSON.stringify({ profile: this.profile, room: this.#client.room });
+    receivers.forEach(peer => peer.push(item));
+  }
+}
+
+/** What a peer has said about itself. It keeps the peer's events back until the page has been told `joined`. */
+export class Member {
+  me = null;
+  rank = null;
+  isHost = false;
+
+  /** That of the peer's state, until this client has compared or fetched it. */
+  digest = 0;
+  heardAt = -Infinity;
+  wasBefore = false;
+  isAnnounced = false;
+
+  #client;
+  #peer;
+  #room;
+  #waiting = null;
+  #joinedAt = 0;
+
+  constructor(client, peer) {
+    this.#client = client;
+    this.#peer = peer;
+  }
+
+  /** Without a rank to compare, the relay's list says who was there first. */
+  isOlderThan(rank, winsTie) { return this.rank === null ? this.wasBefore : this.rank < rank || this.rank === rank && winsTie; }
+
+  /** Takes a profile. It may come before this client is in that room. */
+  hear({ me = null, rank, isHost, digest }, room) {
+    const text = JSON.stringify(me);
+    const hasChanged = text.length <= MAX_ME && text !== JSON.stringify(this.me);
+    this.me = hasChanged ? readFrozen(text) : this.me;
+    this.rank = Number.isFinite(rank) ? rank : null;
+    this.isHost = isHost === true;
+    this.digest = digest;
+    this.#room = room;
+    this.heardAt = room === this.#client.room ? Date.now() : Infinity;
+    if (this.#waiting)
+      this.#announce();
+    else if (hasChanged && this.isAnnounced)
+      this.emit("changed", { id: this.#peer.id, me: this.me });
+
+    this.#client.state.fetch();
+    this.#client.presence.updateSoon();
+  }
+
+  join(willGreet) {
+    this.#joinedAt = Date.now();
+    if (this.#room !== this.#client.room)
+      this.#forgetRoom();
+    if (this.#peer.version > VERSION && willGreet && this.#room === undefined)
+      this.#waiting ??= [];
+    else
+      this.#announce();
+  }
+
+  /** A peer that may return keeps its `me`. It will have another rank. */
+  leave(mayReturn) {
+    if (this.#waiting)
+      this.#announce();
+
+    this.#forgetRoom();
+    this.#room = mayReturn ? this.#client.room : undefined;
+    this.wasBefore = this.isAnnounced = false;
+    this.emit("left", { id: this.#peer.id });
+  }
+
+  /** The peer has seen this client leave and join. Pages introduce themselves on `joined`, so this one gets the same events. */
+  rejoin() {
+    if (!this.isAnnounced)
+      return;
+
+    this.emit("left", { id: this.#peer.id });
+    this.#announce();
+  }
+
+  emit(type, detail) {
+    if (this.#waiting)
+      this.#waiting.push([type, detail]);
+    else
+      this.#client.emit(type, detail);
+  }
+
+  tick(now) {
+    if (this.#waiting && now - this.#joinedAt > FIRST_ANSWER_LIMIT)
+      this.#announce();
+  }
+
+  #announce() {
+    const waiting = this.#waiting ?? [];
+    this.#waiting = null;
+    this.isAnnounced = true;
+    [["joined", { id: this.#peer.id, me: this.me }], ...waiting].forEach(([type, detail]) => this.emit(type, detail));
+  }
+
+  #forgetRoom() {
+    this.#room = undefined;
+    this.rank = null;
+    this.isHost = false;
+    this.digest = 0;
+    this.heardAt = -Infinity;
+  }
+}

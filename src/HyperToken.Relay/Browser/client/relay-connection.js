@@ -1,0 +1,160 @@
+import { Dialer } from "./dialer.js";
+import { ECHO, MAX_FLYING, PATIENCE, toPeer } from "./shared.js";
+
+/** How many milliseconds a relay has for its echo after the network has changed, or the page has been hidden. */
+const QUICK_ECHO_LIMIT = 2000;
+
+/** The WebSocket to a relay. It keeps to the relay's limit for messages, and is replaced when it dies. */
+export class RelayConnection {
+  #client;
+  #dialer;
+  #socket = null;
+  #peerId = null;
+  #openedAt = 0;
+  #heardAt = Date.now();
+  #interval = 0;
+  #burst = 0;
+  #freeAt = -Infinity;
+  #flushTimer = null;
+  #echoTimer = null;
+
+  /** Null unless the client has said goodbye. */
+  #lastWords = null;
+
+  constructor(addresses, options, client) {
+    this.#client = client;
+    this.#dialer = new Dialer(addresses, options, client, (socket, welcome) => this.#opened(socket, welcome));
+    this.#dialer.dialNow();
+  }
+
+  get isOpen() { return this.#socket !== null; }
+
+  flush() {
+    while (this.isOpen) {
+      const pause = this.#socket.bufferedAmount > MAX_FLYING ? 50 : this.#freeAt - performance.now();
+      if (pause > 0) {
+        this.#flushTimer ??= setTimeout(() => { this.#flushTimer = null; this.flush(); }, pause);
+        return;
+      }
+
+      const texts = this.#lastWords?.splice(0, 1) ?? this.#client.next();
+      if (!texts)
+        return;
+
+      if (texts.length === 0)
+        return this.#drop(1000);
+
+      texts.filter(Boolean).forEach(text => this.#send(text));
+    }
+  }
+
+  close(texts) {
+    this.#dialer.stop();
+    this.#lastWords = texts;
+    if (!this.isOpen)
+      return;
+
+    this.#socket.onmessage = this.#socket.onclose = null;
+    this.#heard();
+
+    // A page that ends has no time to wait.
+    this.#freeAt = -Infinity;
+    this.flush();
+  }
+
+  /** Connects again after a goodbye. */
+  reopen() {
+    this.#drop(1000);
+    this.#lastWords = null;
+    this.#client.emit("away");
+    this.#dialer.dialNow();
+  }
+
+  /** Browsers may not notice a dead connection, so this asks for an echo after a silence. */
+  check() {
+    const now = Date.now();
+    if (this.isOpen && now - this.#openedAt > PATIENCE)
+      this.#dialer.forgive();
+    if (this.isOpen && !this.#lastWords && !this.#echoTimer && Math.abs(now - this.#heardAt) > PATIENCE)
+      this.#askForEcho(PATIENCE);
+  }
+
+  /** Does not wait for a silence or a pause, because something has happened that ends connections or lets them work again. */
+  checkNow() {
+    if (this.#lastWords)
+      return;
+
+    if (this.isOpen)
+      this.#askForEcho(QUICK_ECHO_LIMIT);
+    else
+      this.#dialer.dialNow();
+  }
+
+  #askForEcho(limit) {
+    clearTimeout(this.#echoTimer);
+    this.#echoTimer = setTimeout(() => this.#lost("", true), limit);
+    this.#send(toPeer(this.#peerId, ECHO));
+  }
+
+  #send(text) {
+    this.#freeAt = Math.max(this.#freeAt, performance.now() - this.#burst * this.#interval) + this.#interval;
+    this.#socket.send(text);
+  }
+
+  #opened(socket, welcome) {
+    const { peerId, rateLimit = { maxMessages: 100, windowMs: 1000 }, relays = [] } = welcome;
+    const silence = Date.now() - this.#heardAt;
+    socket.onmessage = ({ data }) => this.#received(JSON.parse(data));
+    socket.onclose = ({ reason }) => this.#lost(reason, false);
+    this.#socket = socket;
+    this.#peerId = peerId;
+    this.#openedAt = this.#heardAt = Date.now();
+
+    // A third is a reserve, as the network may bunch messages.
+    this.#interval = rateLimit ? rateLimit.windowMs / rateLimit.maxMessages * 1.5 : 0;
+    this.#burst = rateLimit ? Math.min(16, Math.max(0, rateLimit.maxMessages / 3 - 2)) : 0;
+    this.#freeAt = -Infinity;
+    this.#client.opened(welcome, silence);
+    this.#dialer.learn(relays);
+  }
+
+  #received(message) {
+    this.#heard();
+    if (message.type === "relay:relays" && !message.fromPeerId)
+      this.#dialer.learn(message.relays);
+    else
+      this.#client.received(message);
+  }
+
+  #heard() {
+    clearTimeout(this.#echoTimer);
+    this.#echoTimer = null;
+    this.#heardAt = Date.now();
+  }
+
+  /** A relay that closes loses all its clients at once, so those pause. One that has been silent has cost enough time. */
+  #lost(reason, wasSilent) {
+    this.#drop(4000);
+    if (wasSilent)
+      this.#dialer.dialNow();
+    else
+      this.#dialer.dialSoon();
+
+    if (reason)
+      this.#client.emit("error", new Error(reason));
+
+    this.#client.emit("away");
+  }
+
+  /** The code 1000 is a goodbye. After others, the client may come back. */
+  #drop(code) {
+    const socket = this.#socket;
+    clearTimeout(this.#flushTimer);
+    clearTimeout(this.#echoTimer);
+    this.#socket = this.#flushTimer = this.#echoTimer = null;
+    if (socket) {
+      socket.onmessage = socket.onclose = null;
+      socket.close(code);
+    }
+  }
+}

@@ -1,0 +1,181 @@
+import { Speech } from "./broadcasts.js";
+import { ECHO, ignore, MAX_EARLY, PATIENCE, toPeer } from "./shared.js";
+
+const MAX_CODE = 64;
+
+/** Asks the relay for rooms, one request at a time, and follows its news of who is there. */
+export class Rooms {
+  #client;
+  #wanted;
+  #entered;
+  #change;
+  #early = 0;
+  #request = null;
+
+  /** While a request is open: the versions of the members that the relay has named, by address. */
+  #members = null;
+  #ownAddresses = new Set();
+
+  constructor(client, { room = null, exactRoom = null }) {
+    if (room !== null && exactRoom !== null)
+      throw new TypeError("Name either room or exactRoom.");
+
+    this.#client = client;
+    this.#wanted = (room ?? exactRoom) === null ? null : toCode(room ?? exactRoom, exactRoom !== null);
+    this.ready = this.#during(new Promise((resolve, reject) => this.#entered = { resolve, reject }));
+  }
+
+  get isAsking() { return this.#request !== null; }
+
+  get isChanging() { return this.#change !== null; }
+
+  change(type, code, options) { return this.#during(this.#queue(this.#change, type, code, options)); }
+
+  waitForChange() {
+    if (this.#early === MAX_EARLY)
+      throw new Error("Too much waits for the room.");
+
+    this.#early++;
+    return this.#change;
+  }
+
+  /** Asks a new connection for the room that the client was in, or wants. */
+  opened() {
+    const { address, outbox } = this.#client;
+    const room = this.#client.room ?? this.#wanted;
+    this.#members = new Map();
+    this.#ownAddresses.add(address);
+    if (this.#request?.isWish)
+      outbox.addFirst(this.#request);
+
+    this.#request = null;
+    outbox.addFirst({ text: room && roomRequest("room:join", room, true), room, resolve: this.#entered.resolve, reject: error => this.#lost(error) });
+  }
+
+  // A relay names the members before it says that the client is in the room, but after the client's echo.
+
+  ask(request) {
+    request.askedAt = Date.now();
+    this.#request = request;
+    return [toPeer(this.#client.address, ECHO), request.text];
+  }
+
+  echoed() {
+    if (this.#request?.text) {
+      this.#request.isNext = true;
+      this.#members = new Map();
+    } else if (this.#request) {
+      this.#answered({});
+    }
+  }
+
+  received(message) {
+    const { type, peerId, client: version } = message;
+    const { peers } = this.#client;
+    if (type === "peer:joined" && !this.#ownAddresses.has(peerId)) {
+      if (this.#members)
+        this.#members.set(peerId, version);
+      else
+        peers.meet(peers.at(peerId, version));
+    } else if (type === "peer:left") {
+      this.#members?.delete(peerId);
+      peers.left(peerId);
+    } else if (type.startsWith("room:") && this.#request?.isNext) {
+      this.#answered(message);
+    }
+  }
+
+  /** After a lost connection, the client itself asks again for the room that it was in. */
+  tick(now) {
+    if (this.#request?.isWish && now - this.#request.askedAt > PATIENCE)
+      this.#answered({ type: "room:error" });
+  }
+
+  end(error) {
+    this.#entered.reject(error);
+    this.#request?.reject(error);
+  }
+
+  async #queue(before, type, code, { create = undefined, exact = false } = {}) {
+    const room = code && toCode(code, exact);
+    await before?.catch(ignore);
+    this.#client.closing.signal.throwIfAborted();
+    const text = roomRequest(type, room, create);
+    return new Promise((resolve, reject) => this.#client.post("", { request: { isWish: true, text, room, resolve, reject } }));
+  }
+
+  /** Broadcasts wait until the client is in the room. The page also waits until it knows the members and the state. */
+  #during(change) {
+    const done = () => {
+      this.#early = 0;
+      if (this.#change === change)
+        this.#change = null;
+    };
+    this.#change = change;
+    change.then(done, done);
+    return this.#client.report(change.then(async room => {
+      if (room)
+        await this.#client.presence.arrived;
+
+      return room;
+    }));
+  }
+
+  #answered({ type = "", roomCode = null, message = "" }) {
+    const request = this.#request;
+    const members = this.#members;
+    this.#request = this.#members = null;
+    this.#client.flushSoon();
+    if (type === "room:error" && request.room?.length > MAX_CODE)
+      return request.reject(new Error(`The code of a room can have ${MAX_CODE} characters. An exactRoom can have more.`));
+    if (type === "room:error")
+      return request.reject(new Error(message ? `${message}: ${request.room}` : "The relay does not answer."));
+
+    this.#enter(roomCode, members);
+    request.resolve(roomCode);
+  }
+
+  #enter(room, members) {
+    const client = this.#client;
+    if (room !== client.room) {
+      // What the page has written before its first room is for that room.
+      if (!this.#wanted)
+        client.state.clear();
+
+      client.presence.resign();
+      client.peers.leaveRoom(room);
+      client.room = room;
+      client.speech = new Speech(client.speech.stream + 1);
+    }
+
+    this.#wanted = null;
+    client.peers.gather(members);
+    client.presence.arrive();
+  }
+
+  /** What was meant for the room must not reach others. */
+  #lost(error) {
+    this.#client.outbox.clear(error);
+    this.#enter(null, new Map());
+    this.#entered.reject(error);
+    this.#client.report(Promise.reject(error));
+  }
+}
+
+const roomRequest = (type, roomCode, create) => JSON.stringify({ type, payload: { roomCode }, create });
+
+function toCode(room, isExact) {
+  if (!room || typeof room !== "string")
+    throw new TypeError("The code of a room is a text that is not empty.");
+
+  // People may type a code without its hyphen.
+  if (!isExact)
+    return room.replace(/^(\w{4}) ?(\w{4})$/, "$1-$2");
+
+  // Relays make capitals of a code, so they get the FNV-1a hash of the name. Pages without HTTPS have no SHA-256.
+  let hash = BigInt("0x6c62272e07bb014262b821756295c58d");
+  for (const byte of new TextEncoder().encode(room.normalize()))
+    hash = BigInt.asUintN(128, (hash ^ BigInt(byte)) * ((1n << 88n) + 315n));
+
+  return `X-${hash.toString(16).toUpperCase()}`;
+}

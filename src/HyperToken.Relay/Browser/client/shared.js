@@ -1,0 +1,53 @@
+// Limits and small functions that several parts use.
+
+/** The version of the protocol between pages. A client that has a `me` names the next number, so that others wait for it. */
+export const VERSION = 2;
+
+/** In larger groups, a link begins with the first message. */
+export const SMALL_GROUP = 16;
+export const MAX_EARLY = 10_000;
+
+// Sizes in characters of JSON.
+export const MAX_WAITING = 16 << 20;
+export const MAX_FLYING = 1 << 20;
+export const RELAY_FRAME = 256 << 10;
+export const MAX_PIECE = 32 << 10;
+
+// Times in milliseconds.
+export const PATIENCE = 10_000;
+
+export const ECHO = '{"type":"hypertoken:echo"}';
+
+export const toPeer = (address, text) => `{"type":"p2p","targetPeerId":${JSON.stringify(address)},"payload":${text}}`;
+
+export function toBase64(bytes) {
+  let text = "";
+  for (let at = 0; at < bytes.length; at += 8192)
+    text += String.fromCharCode.apply(null, bytes.subarray(at, at + 8192));
+
+  return btoa(text);
+}
+
+export function fromBase64(base64) {
+  const text = atob(base64);
+  const bytes = new Uint8Array(text.length);
+  for (let i = 0; i < text.length; i++)
+    bytes[i] = text.charCodeAt(i);
+
+  return bytes;
+}
+
+export const randomText = () => toBase64(crypto.getRandomValues(new Uint8Array(18)));
+
+/** Returns a number above another one, and near the time. Its random fraction keeps those of two clients apart. */
+export const stampAfter = stamp => Math.max(Date.now(), Math.floor(stamp) + 1) + Math.random();
+
+export const ignore = () => { };
+
+/** Not every caller looks at a promise, and its failure must not count as unhandled. */
+export function quiet(promise) {
+  promise.catch(ignore);
+  return promise;
+}
+
+export const failure = error => quiet(Promise.reject(error));

@@ -1,0 +1,121 @@
+import { readFrozen } from "./payloads.js";
+import { ignore, PATIENCE, stampAfter } from "./shared.js";
+
+const MAX_STATE = 256 << 10;
+const MAX_DELETED = 1000;
+
+/**
+ * The object that the members of a room share. Every member has a copy, and for each key the write with the highest stamp wins.
+ * A writer tells all members. Profiles carry a digest, and a client fetches the copy of a member whose digest differs from its own.
+ */
+export class SharedState {
+  #client;
+  #values = Object.create(null);
+
+  /** For each key a stamp, and its value as JSON. A deleted key has null, so that an older write cannot bring it back. */
+  #entries = new Map();
+  #size = 0;
+  #lastStamp = 0;
+  #fetching = null;
+  #hasFetched = false;
+
+  values = new Proxy(this.#values, {
+    set: (_, key, value) => this.#write(key, JSON.stringify(value) ?? null),
+    deleteProperty: (_, key) => !(key in this.#values) || this.#write(key, null),
+    defineProperty: () => false,
+  });
+
+  constructor(client) { this.#client = client; }
+
+  get isEmpty() { return this.#entries.size === 0; }
+
+  get digest() { return [...this.#entries.values()].reduce((sum, [stamp]) => sum + Math.round(stamp % 2 ** 20 * 4096) + 1, 0); }
+
+  /** Whether the first copy since the client came into this room is on its way. */
+  get isAwaited() { return this.#fetching !== null && !this.#hasFetched; }
+
+  get all() { return [...this.#entries].map(([key, entry]) => [key, ...entry]); }
+
+  clear() {
+    this.#entries.forEach((_, key) => delete this.#values[key]);
+    this.#entries.clear();
+    this.#size = 0;
+    this.#fetching = null;
+    this.#hasFetched = false;
+  }
+
+  /** Takes the writes of a peer. It may know before this client that both are in a room, and is then asked again. */
+  merge(peer, writes, room) {
+    if (room !== this.#client.room || !peer.isHere) {
+      peer.member.digest = -1;
+      return;
+    }
+
+    for (const [key, stamp, text] of writes) {
+      const [known, knownText] = this.#entries.get(key) ?? [0];
+
+      // Members that write at the same time can exceed the limit together.
+      if (typeof key === "string" && Number.isFinite(stamp) && (stamp > known || stamp === known && text > knownText) && this.#sizeWith(key, text) <= 2 * MAX_STATE)
+        this.#set(key, stamp, text, peer.id);
+    }
+  }
+
+  /** Asks one member at a time, because after its answer the others' digests will usually fit. */
+  fetch() {
+    const { peers, presence, room } = this.#client;
+    const members = this.#fetching ? [] : peers.audience.filter(({ member }) => member.digest);
+    const digest = members.length > 0 && this.digest;
+    members.filter(({ member }) => member.digest === digest).forEach(({ member }) => member.digest = 0);
+    const peer = members.find(({ member }) => member.digest);
+    if (!peer)
+      return;
+
+    peer.member.digest = 0;
+    const fetching = this.#fetching = peer.questions.ask({ wantsState: room }, PATIENCE / 2).then(({ payload }) => {
+      this.merge(peer, payload, room);
+      this.#hasFetched ||= room === this.#client.room;
+    }).catch(ignore).then(() => {
+      this.#fetching = this.#fetching === fetching ? null : this.#fetching;
+      this.fetch();
+      presence.updateSoon();
+    });
+  }
+
+  #write(key, text) {
+    const { closing, id, peers, room } = this.#client;
+    closing.signal.throwIfAborted();
+    if (typeof key !== "string")
+      throw new TypeError("The keys of the state are texts.");
+    if (this.#sizeWith(key, text) > Math.max(MAX_STATE, this.#size))
+      throw new RangeError(`The state of a room can have ${MAX_STATE} characters of JSON.`);
+
+    const stamp = stampAfter(this.#lastStamp);
+    const item = JSON.stringify({ state: [[key, stamp, text]], room });
+    peers.audience.filter(peer => peer.isCurrent && !peer.held && (room || peer.link)).forEach(peer => peer.push(item));
+    this.#set(key, stamp, text, id);
+    return true;
+  }
+
+  #sizeWith(key, text) {
+    const sizeOf = value => value ? key.length + value.length : 0;
+    return this.#size + sizeOf(text) - sizeOf(this.#entries.get(key)?.[1]);
+  }
+
+  #set(key, stamp, text, from) {
+    const value = text === null ? undefined : readFrozen(text);
+    const hasChanged = text !== (this.#entries.get(key)?.[1] ?? null);
+    this.#size = this.#sizeWith(key, text);
+    this.#lastStamp = Math.max(this.#lastStamp, stamp);
+    this.#entries.delete(key);
+    this.#entries.set(key, [stamp, text]);
+    if (text === null) {
+      delete this.#values[key];
+      this.all.filter(entry => entry[2] === null).slice(0, -MAX_DELETED).forEach(([old]) => this.#entries.delete(old));
+    } else {
+      this.#values[key] = value;
+    }
+
+    if (hasChanged)
+      this.#client.emit("state", { key, value, from });
+  }
+}

@@ -1,0 +1,221 @@
+// A board for everybody. Each visitor keeps their own drawing, and gives it to those who come later. It leaves together with them.
+import { qrCode } from "./demo-qr.js";
+import { HyperToken } from "./hypertoken.js";
+
+const ANIMALS = [..."🦊🐙🦉🐳🦔🐝🦜🐢🦄🐸🐼🦩🐌🦋🐧🦖🦁🐨🦀🐬🦓🐞🦒🐘"];
+const PATHS = { direct: "directly", turn: "through a TURN server", relay: "through the relay" };
+
+// Places are counted from the middle of the board. Every screen shows at least so much of it each way, and nobody draws beyond the limit.
+const NEAR = 500;
+const LIMIT = 1500;
+
+const find = selector => document.querySelector(selector);
+const canvas = find("canvas");
+const pen = canvas.getContext("2d");
+const saved = JSON.parse(sessionStorage.getItem("hypertoken-demo") ?? "{}");
+const me = { look: saved.look ?? 0, lines: saved.lines ?? [] };
+const others = new Map();
+let isConnected = false, isDrawing = false, isNew = false, places = [], scale = 1;
+
+// The relay is where this page came from.
+const client = new HyperToken(location.href.replace(/\/demo.*/, ""), { room: "SAME-PAGE" });
+client.addEventListener("open", () => isConnected = true);
+client.addEventListener("away", () => isConnected = false);
+client.addEventListener("joined", ({ detail }) => {
+  others.set(detail.id, { lines: [] });
+  meet(detail);
+  client.send(detail.id, "show", me.lines);
+});
+client.addEventListener("changed", ({ detail }) => meet(detail));
+client.addEventListener("left", ({ detail }) => {
+  others.get(detail.id)?.pointer?.remove();
+  others.delete(detail.id);
+  redraw();
+});
+client.addEventListener("message", ({ detail: { from, type, payload } }) => others.has(from) && actions[type]?.(others.get(from), payload));
+client.ready.then(chooseLook);
+
+const animalOf = ({ look }) => ANIMALS[look % ANIMALS.length] ?? "…";
+
+/** The golden angle keeps any number of colours far apart. */
+const colorOf = ({ look = 0 }) => `hsl(${20 + look * 137.5} 75% ${[46, 36, 56][Math.floor(look / 8) % 3]}%)`;
+
+/** Of two visitors who have taken the same look at the same moment, one gives way. */
+function meet({ id, me: look }) {
+  others.get(id).look = Number.isInteger(look) && look >= 0 ? look : undefined;
+  if (look === client.me && look !== null && id < client.id)
+    chooseLook();
+
+  redraw();
+}
+
+function chooseLook() {
+  const taken = new Set([...others.values()].map(({ look }) => look));
+  for (let next = 0; taken.has(me.look); next++)
+    me.look = next;
+
+  client.me = me.look;
+  redraw();
+}
+
+const onBoard = ([x, y]) => [x, y].map(value => Math.max(-LIMIT, Math.min(LIMIT, Number(value) || 0)));
+
+/** What an artist can do, here or on another screen. */
+const actions = {
+  show(artist, lines) {
+    artist.lines = lines.map(line => line.map(onBoard));
+    redraw();
+  },
+
+  move(artist, place) {
+    artist.at = onBoard(place);
+    if (artist === me)
+      return;
+
+    artist.pointer ??= add("div", "", "pointer");
+    artist.pointer.textContent = animalOf(artist);
+    artist.pointer.style.setProperty("--color", colorOf(artist));
+    put(artist.pointer, artist.at);
+  },
+
+  draw(artist, stroke) {
+    if (stroke.isNew || artist.lines.length === 0)
+      artist.lines.push([]);
+
+    const points = stroke.points.map(onBoard);
+    const line = artist.lines.at(-1);
+    line.push(...points);
+    if (!isDrawing && scaleFor(points) < scale)
+      redraw();
+    else
+      paint(artist, line.slice(-points.length - 1));
+
+    actions.move(artist, points.at(-1));
+  },
+
+  undo(artist) { actions.show(artist, artist.lines.slice(0, -1)); },
+
+  wipe(artist) { actions.show(artist, []); },
+
+  cheer(artist) {
+    for (let i = 0; i < 12; i++) {
+      const angle = Math.random() * 2 * Math.PI;
+      const one = add("div", animalOf(artist), "cheer");
+      one.style = `--x: ${Math.cos(angle) * 200}px; --y: ${Math.sin(angle) * 200}px; --turn: ${angle}rad`;
+      one.onanimationend = () => one.remove();
+      put(one, artist.at ?? [0, 0]);
+    }
+  },
+};
+
+function act(action, payload) {
+  actions[action](me, payload);
+  client.broadcast(action, payload, { newestOnly: action === "move" });
+}
+
+for (const action of ["undo", "wipe", "cheer"])
+  find(`#${action}`).onclick = () => act(action);
+
+find("#who").onclick = () => find("#who").ariaExpanded = String(document.body.classList.toggle("shows-list"));
+addEventListener("pagehide", () => sessionStorage.setItem("hypertoken-demo", JSON.stringify(me)));
+new ResizeObserver(redraw).observe(canvas);
+
+canvas.onpointerdown = event => {
+  canvas.setPointerCapture(event.pointerId);
+  sendPlaces();
+  isDrawing = isNew = true;
+  follow(event);
+};
+canvas.onpointermove = follow;
+canvas.onpointerup = canvas.onpointercancel = () => {
+  sendPlaces();
+  isDrawing = false;
+  redraw();
+};
+
+function follow({ isPrimary, offsetX, offsetY }) {
+  // A second finger would draw a line from the first.
+  if (!isPrimary)
+    return;
+
+  // What the pen does in one frame travels together.
+  if (places.length === 0)
+    requestAnimationFrame(sendPlaces);
+
+  places.push([offsetX - canvas.clientWidth / 2, offsetY - canvas.clientHeight / 2].map(value => Math.round(value / scale * 10) / 10));
+}
+
+function sendPlaces() {
+  if (places.length === 0)
+    return;
+
+  if (isDrawing)
+    act("draw", { isNew, points: places });
+  else
+    act("move", places.at(-1));
+
+  isNew = false;
+  places = [];
+}
+
+/** Returns the pixels for each unit of the board at which this screen shows all the points. */
+function scaleFor(points) {
+  const reach = axis => points.reduce((most, point) => Math.max(most, Math.abs(point[axis])), NEAR);
+  return Math.min(canvas.clientWidth / 2 / reach(0), canvas.clientHeight / 2 / reach(1));
+}
+
+/** Screens have different shapes, so each zooms out until it shows every line. It does not while its own pen is down. */
+function redraw() {
+  const artists = [me, ...others.values()];
+  scale = isDrawing ? scale : scaleFor(artists.flatMap(({ lines }) => lines.flat()));
+  canvas.width = canvas.clientWidth * devicePixelRatio;
+  canvas.height = canvas.clientHeight * devicePixelRatio;
+  pen.setTransform(scale * devicePixelRatio, 0, 0, scale * devicePixelRatio, canvas.width / 2, canvas.height / 2);
+  Object.assign(pen, { lineWidth: 10, lineCap: "round", lineJoin: "round" });
+  artists.forEach(artist => artist.lines.forEach(line => paint(artist, line)));
+  artists.filter(({ at }) => at).forEach(artist => actions.move(artist, artist.at));
+}
+
+function paint(artist, [[x, y] = [NaN, NaN], ...points]) {
+  find("h1").style.opacity = 0;
+  pen.strokeStyle = colorOf(artist);
+  pen.beginPath();
+  pen.moveTo(x, y);
+
+  // Without a length, a tap would leave no dot.
+  pen.lineTo(x + 0.1, y);
+  points.forEach(point => pen.lineTo(...point));
+  pen.stroke();
+}
+
+function add(tag, textContent, className = "", parent = find("main")) {
+  return parent.appendChild(Object.assign(document.createElement(tag), { textContent, className }));
+}
+
+function put(element, [x, y]) {
+  element.style.left = `calc(50% + ${x * scale}px)`;
+  element.style.top = `calc(50% + ${y * scale}px)`;
+}
+
+function addRow(artist, text) {
+  const row = add("li", animalOf(artist), "", find("ul"));
+  row.style.setProperty("--color", colorOf(artist));
+  add("span", text, "", row);
+}
+
+// Who is here, and how what they draw gets to this screen.
+setInterval(() => {
+  const { peers } = client;
+  find("#who").textContent = !isConnected ? "Connecting …" : `${animalOf(me)} ${peers.size > 0 ? `and ${peers.size} more` : "Invite"}`;
+  find("ul").replaceChildren();
+  addRow(me, isConnected ? "you" : "you, connecting …");
+  for (const [id, { path, roundTrip }] of peers)
+    addRow(others.get(id), PATHS[path] + (roundTrip === null ? "" : `, ${Math.round(roundTrip)} ms`));
+}, 500);
+
+const code = qrCode(location.href);
+find("a").href = find("a").textContent = location.href;
+find("#local").hidden = !/^(localhost|127\..*|\[::1\])$/.test(location.hostname);
+find("path").setAttribute("d", code.flatMap((row, y) => row.map((isDark, x) => isDark ? `M${x} ${y}h1v1h-1z` : "")).join(""));
+find("svg").setAttribute("viewBox", `-4 -4 ${code.length + 8} ${code.length + 8}`);
+find("svg").style.display = code.length > 0 ? "" : "none";

@@ -1,0 +1,9 @@
+// Run by `npm run lint`, from the root of the repository.
+import js from '@eslint/js';
+import globals from 'globals';
+
+export default [
+    { ...js.configs.recommended, files: ['src/HyperToken.Relay/Browser/**/*.js', 'tests/browser/*.mjs'] },
+    { files: ['src/**/*.js'], languageOptions: { globals: globals.browser } },
+    { files: ['tests/**/*.mjs'], languageOptions: { globals: globals.node }, rules: { 'no-unused-vars': ['error', { varsIgnorePattern: '^_$' }] } },
+];
