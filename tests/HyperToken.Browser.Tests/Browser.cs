@@ -54,7 +54,9 @@ public sealed class Browser : IAsyncLifetime
         File.WriteAllText(_launcher, $"#!/bin/sh\nexec {string.Join(' ', Machine)} {Find("chromium")} \"$@\"\n");
         Machines.Run("chmod", $"+x {_launcher}");
         _playwright = await Playwright.CreateAsync();
-        _chromium = await _playwright.Chromium.LaunchAsync(new() { ExecutablePath = _launcher, Args = Options });
+
+        // Users have the cache for the back button, which keeps the connections of a page open.
+        _chromium = await _playwright.Chromium.LaunchAsync(new() { ExecutablePath = _launcher, Args = Options, IgnoreDefaultArgs = ["--disable-back-forward-cache"] });
     }
 
     public async Task DisposeAsync()

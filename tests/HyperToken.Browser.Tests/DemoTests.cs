@@ -25,11 +25,20 @@ public sealed class DemoTests(Browser browser) : PageTests(browser)
         var third = await Browser.OpenAsync(Relays[0], "/demo");
         await SeesLineAsync(third, 200);
         await SeesLineAsync(third, 300);
+
+        await first.ReloadAsync();
+        await SeesLineAsync(first, 200);
+        await SeesLineAsync(first, 300);
+        await SeesOthersAsync(third, 2);
+        await SeesLineAsync(third, 200);
+        await first.ClickAsync("#undo");
+        await SeesLineAsync(third, 200, isThere: false);
     }
 
-    /// <summary>Waits until the page shows the animals of others.</summary>
+    /// <summary>Waits until the page lists so many others, each as another animal.</summary>
     private static Task SeesOthersAsync(IPage page, int count) => Patience.UntilAsync(
-        async () => await page.Locator("li:not(:has-text('…'))").CountAsync() == count, () => $"the page does not show {count} others");
+        async () => await page.EvaluateAsync<int>("new Set([...document.querySelectorAll('li')].map(row => row.firstChild.data).filter(animal => animal !== '…')).size") == count + 1,
+        () => $"the page does not show {count} others");
 
     /// <summary>Draws a line from left to right, and does not lift the pen.</summary>
     private static async Task DrawAsync(IPage page, int y)
@@ -40,8 +49,8 @@ public sealed class DemoTests(Browser browser) : PageTests(browser)
         await page.Mouse.MoveAsync(600, y, new() { Steps = 10 });
     }
 
-    private static Task SeesLineAsync(IPage page, int y) => Patience.UntilAsync(
-        () => page.EvaluateAsync<bool>($$"""
+    private static Task SeesLineAsync(IPage page, int y, bool isThere = true) => Patience.UntilAsync(
+        async () => isThere == await page.EvaluateAsync<bool>($$"""
             () => {
                 const canvas = document.querySelector("canvas");
                 const { left, top, width } = canvas.getBoundingClientRect();
@@ -49,5 +58,5 @@ public sealed class DemoTests(Browser browser) : PageTests(browser)
                 return canvas.getContext("2d").getImageData(x, y, 1, 1).data[3] > 0;
             }
             """),
-        () => $"there is no line at {y}");
+        () => $"the line at {y} is not as expected");
 }

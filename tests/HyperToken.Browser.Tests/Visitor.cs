@@ -24,6 +24,8 @@ internal sealed class Visitor
     /// <summary>What others see as the sender of its messages.</summary>
     public string Id { get; private set; } = "";
 
+    public IPage Page => _page;
+
     /// <summary>How many WebSocket messages it has received.</summary>
     public int FramesFromRelays => Volatile.Read(ref _framesFromRelays);
 

@@ -11,6 +11,9 @@ const events = [];
 /** Connects to the relay that served the page, with the key that the browser keeps if the module has keys. */
 export async function connect({ module = '/hypertoken.js', ...options }) {
     const { HyperToken, loadKey } = await import(module);
+    if (navigator.storage)
+        navigator.storage.persist = async () => events.push({ type: 'persist' });
+
     client = new HyperToken(location.origin.replace('http', 'ws'), { ...options, key: await loadKey?.() });
     for (const type of ['open', 'away', 'message', 'joined', 'left', 'path', 'missed', 'error', 'contradiction'])
         client.addEventListener(type, note);
@@ -21,6 +24,7 @@ export async function connect({ module = '/hypertoken.js', ...options }) {
 export const createRoom = () => client.createRoom();
 export const id = () => client.id;
 export const room = () => client.room;
+export const peers = () => [...client.peers.keys()];
 export const pathTo = peer => client.peers.get(peer)?.path ?? null;
 
 /** Says further numbers to one peer, or to all if none is given, in messages that are longer if there is a text. */

@@ -206,7 +206,7 @@ function addRow(artist, text) {
 // Who is here, and how what they draw gets to this screen.
 setInterval(() => {
   const { peers } = client;
-  find("#who").textContent = !isConnected ? "Connecting …" : `${animalOf(me)} ${peers.size > 0 ? `and ${peers.size} more` : "Invite"}`;
+  find("#who").textContent = !isConnected ? "Connecting …" : `${animalOf(me)} ${peers.size > 0 ? `+${peers.size}` : "Invite"}`;
   find("ul").replaceChildren();
   addRow(me, isConnected ? "you" : "you, connecting …");
   for (const [id, { path, roundTrip }] of peers)

@@ -28,7 +28,9 @@ internal sealed class ClusterNodes(ClusterOptions options) : IAsyncDisposable
         var nodes = new ClusterNodes(options);
         var first = await StartNodeAsync(seed: null, options);
         nodes._nodes.Add(first);
-        nodes._nodes.AddRange(await Task.WhenAll(Enumerable.Range(1, count - 1).Select(_ => StartNodeAsync(Membership.Get(first.System).SelfAddress, options))));
+        foreach (var batch in Enumerable.Range(1, count - 1).Chunk(5))
+            nodes._nodes.AddRange(await Task.WhenAll(batch.Select(_ => StartNodeAsync(Membership.Get(first.System).SelfAddress, options))));
+
         await nodes.SubscribeAsync(deliveries);
         return nodes;
     }
@@ -55,8 +57,15 @@ internal sealed class ClusterNodes(ClusterOptions options) : IAsyncDisposable
               actor.provider = cluster
               extensions = ["HyperToken.Serializers.HyperionExtension, HyperToken.Akka.Hyperion"]
               coordinated-shutdown.run-by-clr-shutdown-hook = off
+
+              # The default of 3000 entries does not fit into a frame of Akka.Remote, so many subscriptions would never spread.
+              cluster.pub-sub.max-delta-elements = 500
+
+              # Many nodes on few cores miss heartbeats and handshakes. They would down each other, or lose messages.
+              cluster.failure-detector.acceptable-heartbeat-pause = 60 s
               remote {
-                dot-netty.tcp { hostname = 127.0.0.1, port = 0, applied-adapters = [counted] }
+                handshake-timeout = 120 s
+                dot-netty.tcp { hostname = 127.0.0.1, port = 0, connection-timeout = 120 s, applied-adapters = [counted] }
                 adapters.counted = "{{typeof(SentBytes).FullName}},HyperToken.Benchmarks"
               }
             }
@@ -67,9 +76,9 @@ internal sealed class ClusterNodes(ClusterOptions options) : IAsyncDisposable
         if (system.Serialization.FindSerializerForType(typeof(Payload.HyperionOrder)) is NewtonSoftJsonSerializer)
             throw new InvalidOperationException("Hyperion did not start, so its rows would measure JSON.");
 
-        var membership = Membership.Get(system);
+        var (membership, mediator) = (Membership.Get(system), DistributedPubSub.Get(system).Mediator);
         await membership.JoinAsync(seed ?? membership.SelfAddress);
-        return (system, DistributedPubSub.Get(system).Mediator, await ClusterPeer.StartAsync(system));
+        return (system, mediator, await ClusterPeer.StartAsync(system));
     }
 
     /// <summary>Subscribes nodes at random, and waits until DistributedPubSub has told every node of all of them.</summary>
@@ -83,10 +92,11 @@ internal sealed class ClusterNodes(ClusterOptions options) : IAsyncDisposable
             await Task.WhenAll(topicsOf[index].SelectMany(topic => (Task[])[node.Mediator.Ask(new Subscribe(topic, theirs)), node.Peer.Topics.SubscribeAsync(topic, ours)]));
             await node.Mediator.Ask(new Subscribe($"last-{index}", theirs));
         }));
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(2));
         foreach (var node in _nodes)
         {
             while ((await node.Mediator.Ask<CurrentTopics>(GetTopics.Instance)).Topics.Count < _topics.Length + Count)
-                await Task.Delay(TimeSpan.FromSeconds(1));
+                await Task.Delay(TimeSpan.FromSeconds(1), patience.Token);
         }
     }
 

@@ -113,13 +113,13 @@ internal static class ClusterRun
         for (var number = 0; number < load.Messages; number++)
         {
             if (!await count.RoomAsync(Patience))
-                throw new TimeoutException("Some messages were lost.");
+                throw new TimeoutException($"{(isHyperToken ? "HyperToken" : "DistributedPubSub")} has lost messages.");
 
             _ = nodes.PublishAsync(isHyperToken, number % load.Publishers, number, load.Payload.Create(number));
         }
 
         if (!await count.AllAsync(Patience))
-            throw new TimeoutException("Some messages were lost.");
+            throw new TimeoutException($"{(isHyperToken ? "HyperToken" : "DistributedPubSub")} has lost messages.");
 
         var time = Stopwatch.GetElapsedTime(began);
         double deliveries = (long)load.Messages * nodes.Hearers;

@@ -1,0 +1,65 @@
+using Microsoft.Playwright;
+
+namespace HyperToken.Browser.Tests;
+
+/// <summary>Visitors who go away as people do. The others must hear it from the page, not from a time-out.</summary>
+public sealed class PresenceTests(Browser browser) : PageTests(browser)
+{
+    [BrowserFact]
+    public async Task A_visitor_should_leave_with_a_link_a_reload_and_a_closed_tab()
+    {
+        await Relays.StartAsync(2);
+        Func<IPage, Task>[] ways = [FollowLinkAsync, page => page.ReloadAsync(), page => page.CloseAsync(new() { RunBeforeUnload = true })];
+        foreach (var path in (string[])["direct", "relay"])
+        {
+            var stays = await Visitor.OpenAsync(Browser, Relays[0], $"{{ room: '{path}' }}");
+
+            // Without a running clock, no time-out can stand in for the goodbye.
+            await stays.Page.EvaluateAsync("() => { const now = Date.now(); Date.now = () => now; }");
+            foreach (var leave in ways)
+            {
+                var goes = await EnterAsync(stays, path);
+                await leave(goes.Page);
+                await stays.TellsAsync("peers()");
+            }
+        }
+    }
+
+    [BrowserFact]
+    public async Task A_visitor_who_comes_back_with_the_back_button_should_be_the_same_and_have_missed_nothing()
+    {
+        await Relays.StartAsync(2);
+        var stays = await Visitor.OpenAsync(Browser, Relays[0], "{ room: 'BACK-2345' }");
+        var goes = await EnterAsync(stays, "direct");
+        await FollowLinkAsync(goes.Page);
+        await stays.TellsAsync("peers()");
+        await stays.CountAsync(100);
+
+        await goes.Page.EvaluateAsync("history.back()");
+        await stays.TellsAsync("peers()", goes.Id);
+        await goes.HearsAsync(stays, 100);
+    }
+
+    [BrowserFact]
+    public async Task A_page_that_makes_a_key_should_ask_the_browser_to_keep_it()
+    {
+        await Relays.StartAsync(1);
+        var visitor = await Visitor.OpenAsync(Browser, Relays[0], "{ module: '/hypertoken-signed.js' }");
+
+        Assert.Contains("persist", await visitor.ReceivedAsync());
+    }
+
+    private static async Task FollowLinkAsync(IPage page)
+    {
+        await page.EvaluateAsync("location.href = '/health?elsewhere'");
+        await page.WaitForURLAsync("**/health?elsewhere");
+    }
+
+    private async Task<Visitor> EnterAsync(Visitor host, string path)
+    {
+        var visitor = await Visitor.OpenAsync(Browser, Relays[1], $"{{ room: '{await host.RoomAsync()}', direct: '{path}' === 'direct' }}");
+        await Task.WhenAll(host.UsesAsync(path, visitor), visitor.UsesAsync(path, host));
+        await visitor.CountAsync(1, host);
+        return visitor;
+    }
+}
