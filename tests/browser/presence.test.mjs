@@ -26,10 +26,11 @@ async function passTime(forward, holds) {
     await until(holds).finally(() => clearInterval(passing));
 }
 
-test('a page that was offline for minutes sees the others join again, and no broadcast is lost', async t => {
+test('a page that was offline for minutes sees the others join again, and gets all broadcasts before what they send then', async t => {
     const [forward, network] = [clockOf(t), await Network.to(relay)];
     const [stays, goes] = await meetOver(network, 'AWAY-2345');
     const say = range => range.forEach(i => [stays, goes].forEach(({ client }) => client.broadcast('said', i)));
+    [stays, goes].forEach(({ client }) => client.addEventListener('joined', ({ detail }) => client.send(detail.id, 'said', 186)));
     network.fail();
     say(numbers(50));
     await passTime(forward, () => stays.details('left').length === 1);
@@ -39,8 +40,8 @@ test('a page that was offline for minutes sees the others join again, and no bro
     window.dispatchEvent(new Event('online'));
 
     for (const page of [stays, goes]) {
-        await page.until(() => page.details('joined').length === 2 && page.payloads('said').length === 186);
-        assert.deepEqual([page.payloads('said'), page.details('left').length, page.details('missed')], [numbers(186), 1, []]);
+        await page.until(() => page.details('joined').length === 2 && page.payloads('said').length === 187);
+        assert.deepEqual([page.payloads('said'), page.details('left').length, page.details('missed')], [numbers(187), 1, []]);
     }
 
     assert.deepEqual([...stays.client.peers.keys()], [goes.client.id]);

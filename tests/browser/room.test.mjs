@@ -37,6 +37,23 @@ test('the others know who a page is when it joins, and when that changes', async
     assert.throws(() => ben.client.me = 'x'.repeat(20_000), RangeError);
 });
 
+test('what members send on joined comes after the promise for the room', async () => {
+    const [member] = await gather({});
+    member.client.addEventListener('joined', ({ detail }) => member.client.send(detail.id, 'board'));
+    const [{ client }, types] = [await enter({ room: member.client.room }), []];
+    client.addEventListener('message', ({ detail }) => types.push(detail.type));
+    await member.client.send(client.id, 'last');
+
+    await until(() => types.includes('last'));
+    assert.deepEqual(types, ['board', 'last']);
+});
+
+test('a program may keep values of its own as state and isHost', async () => {
+    const [{ client }] = await gather({});
+    Object.assign(client, { state: 'mine', isHost: 'mine' });
+    assert.deepEqual([client.state, client.isHost], ['mine', 'mine']);
+});
+
 test('a newcomer has the state when it is ready, although its writer has left', async () => {
     const [writer, keeper] = await gather({}, {});
     Object.assign(writer.client.state, { map: 'x'.repeat(200_000), round: 1, gone: true });

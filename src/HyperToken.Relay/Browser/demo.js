@@ -50,7 +50,7 @@ function meet({ id, me: look }) {
 }
 
 function chooseLook() {
-  const taken = new Set([...others.values()].map(({ look }) => look));
+  const taken = new Set([...client.peers.values()].map(peer => peer.me));
   for (let next = 0; taken.has(me.look); next++)
     me.look = next;
 
@@ -210,7 +210,7 @@ setInterval(() => {
   find("ul").replaceChildren();
   addRow(me, isConnected ? "you" : "you, connecting …");
   for (const [id, { path, roundTrip }] of peers)
-    addRow(others.get(id), PATHS[path] + (roundTrip === null ? "" : `, ${Math.round(roundTrip)} ms`));
+    addRow(others.get(id) ?? {}, PATHS[path] + (roundTrip === null ? "" : `, ${Math.round(roundTrip)} ms`));
 }, 500);
 
 const code = qrCode(location.href);

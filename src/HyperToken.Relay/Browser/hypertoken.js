@@ -37,6 +37,12 @@ export class HyperToken extends EventTarget {
 
   get state() { return this.#client.state.values; }
 
+  // Programs for the first version may keep values of their own under these names.
+
+  set isHost(value) { this.#shadow("isHost", value); }
+
+  set state(value) { this.#shadow("state", value); }
+
   broadcast(type, payload, options) { return this.#client.report(this.#client.broadcast(type, payload, options)); }
 
   send(id, type, payload, options) { return this.#client.report(this.#client.send(id, type, payload, options)); }
@@ -61,4 +67,6 @@ export class HyperToken extends EventTarget {
   close() { this.#client.close(); }
 
   askRelay(message) { return this.#client.askRelay(message); }
+
+  #shadow(name, value) { Object.defineProperty(this, name, { value, writable: true, enumerable: true, configurable: true }); }
 }

@@ -11,8 +11,12 @@ import { SharedState } from "./state.js";
 
 /** Types with a meaning for relays. */
 const RESERVED = /^(welcome|p2p|(peer|room|relay|hypertoken):.*)$/;
+const MESSAGE_EVENTS = ["message", "request", "progress", "missed"];
 const MAX_BROADCAST = 5 << 20;
 const REPORT_PAUSE = 30_000;
+
+/** After so many milliseconds without a relay, the others have seen this client leave. */
+const ABSENCE = 30_000;
 
 /** Carries out the calls of the page, and hands the relay's messages to the parts that they concern. */
 export class Client {
@@ -31,6 +35,8 @@ export class Client {
   closing = new AbortController();
 
   #relay;
+  #emit;
+  #heldEvents = null;
   #eager = new Set();
   #isFlushing = false;
   #isLinksTurn = false;
@@ -44,7 +50,7 @@ export class Client {
       throw new TypeError("The options are no object.");
 
     const { me = null, relays = [], direct = true } = options;
-    this.emit = emit;
+    this.#emit = emit;
     this.canBeDirect = direct && "RTCPeerConnection" in globalThis;
     this.presence.me = me;
     this.rooms = new Rooms(this, options);
@@ -131,6 +137,25 @@ export class Client {
       await this.post(item ?? text, { direct: JSON.stringify(direct), isNumbered: item !== null, replaces: !item && `${this.speech.stream} ${type}` });
   }
 
+  /** The news that a peer has left does not overtake its messages. */
+  emit(type, detail) {
+    if (this.#heldEvents && (MESSAGE_EVENTS.includes(type) || detail?.id && this.#heldEvents.some(([, held]) => held.from === detail.id)))
+      this.#heldEvents.push([type, detail]);
+    else
+      this.#emit(type, detail);
+  }
+
+  /** Pages begin to listen, or clear their screen, when the promise for a room has ended. Its first messages come after that. */
+  async holdMessagesUntil(arrived) {
+    const held = this.#heldEvents = this.#heldEvents?.splice(0) ?? [];
+    await arrived;
+    await new Promise(resolve => setTimeout(resolve));
+    if (this.#heldEvents === held)
+      this.#heldEvents = null;
+
+    held.forEach(([type, detail]) => this.closing.signal.aborted || this.#emit(type, detail));
+  }
+
   /** Not everybody looks at the promise, so a failure is an event, too. */
   report(promise) {
     promise.catch(error => error === this.#lastError || this.emit("error", this.#lastError = error));
@@ -175,7 +200,7 @@ export class Client {
     // Friends will recognize this client at its new address.
     if (this.peers.friends.length === 0)
       this.id = this.address;
-    if (hasMoved && silence > PATIENCE)
+    if (hasMoved && silence > ABSENCE)
       this.presence.resign();
 
     this.rooms.opened();

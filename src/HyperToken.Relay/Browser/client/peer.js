@@ -90,9 +90,12 @@ export class Peer {
     this.link ??= new Link({ key: this.#key, direct: canBeDirect, version: VERSION });
     if (this.isHere && (isAgain || this.greeted !== speech.stream)) {
       this.greeted = speech.stream;
-      const start = JSON.stringify({ start: [speech.stream, this.since, speech.last], room, profile: presence.profile, isBack: this.#isBack });
+      const isBack = this.#isBack;
+      const start = [speech.stream, this.since, isBack ? 0 : speech.last];
       this.#isBack = false;
-      this.link.push(start)?.then(() => { this.#hears = speech; }, ignore);
+      this.link.push(JSON.stringify({ start, room, profile: presence.profile, isBack }))?.then(() => { this.#hears = speech; }, ignore);
+      if (isBack)
+        this.#repeatBroadcasts(this.since);
     }
 
     this.#client.wake(this);
@@ -278,9 +281,13 @@ export class Peer {
 
   #handle(item) {
     const { hello, start, profile, want, bye } = item;
-    const { peers, room, speech, state } = this.#client;
-    if (start && item.isBack && Date.now() - this.#wokeAt > PATIENCE)
+    const { peers, presence, room, speech, state } = this.#client;
+    if (start && item.isBack && this.isHere && Date.now() - this.#wokeAt > PATIENCE) {
+      this.#repeatBroadcasts(this.since);
       this.member.rejoin();
+      presence.becomeYoungest();
+    }
+
     if (profile)
       this.member.hear(profile, item.room);
 
@@ -297,8 +304,7 @@ export class Peer {
       if (this.#hearing.room === room)
         this.hear(item);
     } else if (want) {
-      const first = this.isHere && want[0] === speech.stream ? Math.max(want[1], this.since) : Infinity;
-      speech.repeat(first).forEach(text => this.push(text));
+      this.#repeatBroadcasts(this.isHere && want[0] === speech.stream ? Math.max(want[1], this.since) : Infinity);
     } else if (bye) {
       if (!("room" in bye))
         peers.forget(this, true);
@@ -316,6 +322,9 @@ export class Peer {
       this.tell("message", { type: item.type, payload: payloadOf(item), isBroadcast: false });
     }
   }
+
+  /** After an absence this happens unasked, so that old broadcasts do not follow the newer picture that a page sends on `joined`. */
+  #repeatBroadcasts(first) { this.#client.speech.repeat(first).forEach(text => this.push(text)); }
 
   #answer(item) {
     const answer = value => this.questions.answer(item.ask, value);

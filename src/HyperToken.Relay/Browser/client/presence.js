@@ -47,6 +47,16 @@ export class Presence {
     this.updateSoon();
   }
 
+  /** Gives way at once, because a member says that it has seen this client leave. */
+  becomeYoungest() {
+    if (this.#rank === null || this.#rank > Date.now() - PATIENCE)
+      return;
+
+    this.#rank = stampAfter(this.#rank);
+    this.#publish();
+    this.updateSoon();
+  }
+
   /** Asks the members for their profiles: all of a small room, and two of a large one. */
   arrive() {
     if (this.#rank !== null)

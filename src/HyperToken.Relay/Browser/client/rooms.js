@@ -132,6 +132,9 @@ export class Rooms {
       return request.reject(new Error(message ? `${message}: ${request.room}` : "The relay does not answer."));
 
     this.#enter(roomCode, members);
+    if (roomCode && this.isChanging)
+      this.#client.holdMessagesUntil(this.#client.presence.arrived);
+
     request.resolve(roomCode);
   }
 

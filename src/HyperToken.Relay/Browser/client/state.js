@@ -1,5 +1,5 @@
 import { readFrozen } from "./payloads.js";
-import { ignore, PATIENCE, stampAfter } from "./shared.js";
+import { PATIENCE, stampAfter } from "./shared.js";
 
 const MAX_STATE = 256 << 10;
 const MAX_DELETED = 1000;
@@ -37,11 +37,15 @@ export class SharedState {
   get all() { return [...this.#entries].map(([key, entry]) => [key, ...entry]); }
 
   clear() {
-    this.#entries.forEach((_, key) => delete this.#values[key]);
+    const keys = Object.keys(this.#values);
+    keys.forEach(key => delete this.#values[key]);
     this.#entries.clear();
     this.#size = 0;
     this.#fetching = null;
     this.#hasFetched = false;
+
+    // A listener may write, which must wait until the client is in its new room.
+    queueMicrotask(() => keys.forEach(key => this.#client.emit("state", { key, value: this.#values[key], from: null })));
   }
 
   /** Takes the writes of a peer. It may know before this client that both are in a room, and is then asked again. */
@@ -71,13 +75,19 @@ export class SharedState {
       return;
 
     peer.member.digest = 0;
-    const fetching = this.#fetching = peer.questions.ask({ wantsState: room }, PATIENCE / 2).then(({ payload }) => {
+    const fetching = this.#fetching = peer.questions.ask({ wantsState: room }, PATIENCE).then(({ payload }) => {
       this.merge(peer, payload, room);
       this.#hasFetched ||= room === this.#client.room;
-    }).catch(ignore).then(() => {
+      return true;
+    }).catch(() => false).then(hasSucceeded => {
       this.#fetching = this.#fetching === fetching ? null : this.#fetching;
-      this.fetch();
       presence.updateSoon();
+
+      // After a failure, the next tick asks again.
+      if (hasSucceeded)
+        this.fetch();
+      else if (peer.isHere)
+        peer.member.digest ||= -1;
     });
   }
 
