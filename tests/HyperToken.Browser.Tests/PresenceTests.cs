@@ -49,11 +49,7 @@ public sealed class PresenceTests(Browser browser) : PageTests(browser)
         Assert.Contains("persist", await visitor.ReceivedAsync());
     }
 
-    private static async Task FollowLinkAsync(IPage page)
-    {
-        await page.EvaluateAsync("location.href = '/health?elsewhere'");
-        await page.WaitForURLAsync("**/health?elsewhere");
-    }
+    private static Task FollowLinkAsync(IPage page) => page.GotoAsync($"{page.Url}?elsewhere");
 
     private async Task<Visitor> EnterAsync(Visitor host, string path)
     {
