@@ -85,7 +85,7 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     /// <summary>The strategy the peer follows now, read without asking its actor; <see cref="RoutingStrategy.Auto"/> until the peer has chosen one.</summary>
     internal RoutingStrategy Strategy => _memory.Strategy;
 
-    /// <summary>What outlives the peer's actors. Other threads may read only the parts that say so.</summary>
+    /// <summary>The state that outlives the peer's actors. Other threads may read only the parts that say so.</summary>
     internal PeerMemory Memory => _memory;
 
     /// <summary>Joins a network.</summary>

@@ -71,7 +71,7 @@ public sealed record HyperTokenSettings
     /// <summary>The patterns of the topics that travel only to their subscribers (<c>hypertoken.topics.selective</c>).</summary>
     internal IReadOnlyList<string> SelectiveTopics { get; init; } = [];
 
-    /// <summary>What the mediator still does through Akka's own (<c>hypertoken.topics.distributed-pub-sub</c>).</summary>
+    /// <summary>The step of the move from Akka.NET's mediator to ours (<c>hypertoken.topics.distributed-pub-sub</c>).</summary>
     internal PubSubUse DistributedPubSub { get; init; }
 
     /// <summary>These settings for a helper peer, or for one of many. The log file belongs to the application's own peer.</summary>

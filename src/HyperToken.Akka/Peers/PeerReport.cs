@@ -46,6 +46,6 @@ public sealed record PeerReport(
     /// <summary>The peer's log up to a second before.</summary>
     internal LogReport Log { get; init; } = LogReport.Idle;
 
-    /// <summary>What the peer's topics have counted.</summary>
+    /// <summary>The counters of the peer's topics.</summary>
     internal TopicReport Topics { get; init; } = TopicReport.Idle;
 }

@@ -58,7 +58,7 @@ internal sealed class ClusterNodes(ClusterOptions options) : IAsyncDisposable
               extensions = ["HyperToken.Serializers.HyperionExtension, HyperToken.Akka.Hyperion"]
               coordinated-shutdown.run-by-clr-shutdown-hook = off
 
-              # The default of 3000 entries does not fit into a frame of Akka.Remote, so many subscriptions would never spread.
+              # Keeps the gossip of thousands of subscriptions well below the 128 KB of a frame. The default is 3000.
               cluster.pub-sub.max-delta-elements = 500
 
               # Many nodes on few cores miss heartbeats and handshakes. They would down each other, or lose messages.

@@ -1,6 +1,6 @@
 namespace HyperToken.Overlay.Topics;
 
-/// <summary>Who listens to what, on all nodes. It also remembers the logs that are away, because they will want what they have missed.</summary>
+/// <summary>Holds the registrations of all nodes. It also remembers absent logs, because they fetch the missed messages when they return.</summary>
 internal sealed class Registry(TopicContext context)
 {
     /// <summary>The name under which listeners to all topics stand.</summary>
