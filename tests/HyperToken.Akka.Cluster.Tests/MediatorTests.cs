@@ -85,6 +85,17 @@ public sealed class MediatorTests
         Assert.True(isTerminated || await node.AskAsync(new Subscribe("news", node.Listener)) is SubscribeAck);
     }
 
+    [Theory]
+    [InlineData("off", "distributedPubSubMediator", "hypertoken-mediator")]
+    [InlineData("off", "chat", "chat")]
+    [InlineData("listen", "chat", "hypertoken-mediator")]
+    public async Task The_mediator_should_have_the_name_of_the_settings_unless_Akkas_needs_it(string use, string name, string expected)
+    {
+        await using var node = await Node.StartAsync(use, seed: null, $"akka.cluster.pub-sub.name = {name}");
+
+        Assert.Equal(expected, HyperTokenPubSub.Get(node.System).Mediator.Path.Name);
+    }
+
     private static async Task CheckDeliveriesAsync(Node from, Node to)
     {
         from.Mediator.Tell(new Publish("news", "for all"), from.Listener);

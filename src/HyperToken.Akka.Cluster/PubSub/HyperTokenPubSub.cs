@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Cluster.Tools.PublishSubscribe;
+using HyperToken.Configuration;
 
 namespace HyperToken.Clustering;
 
@@ -28,7 +29,8 @@ public sealed class HyperTokenPubSub : IExtension
             return;
 
         var peer = ClusterPeer.FindOrStartAsync(system, new ClusterPeerOptions { Role = role });
-        _mediator = system.SystemActorOf(Props.Create<Mediator>(peer, settings, system.HyperToken().Settings.DistributedPubSub).WithDeploy(Deploy.Local), "hypertoken-mediator");
+        var theirUse = system.HyperToken().Settings.DistributedPubSub;
+        _mediator = system.SystemActorOf(Props.Create<Mediator>(peer, settings, theirUse).WithDeploy(Deploy.Local), NameOf(system, theirUse));
     }
 
     /// <summary>The actor that takes <see cref="Publish"/>, <see cref="Subscribe"/>, <see cref="Send"/> and the other messages of DistributedPubSub.</summary>
@@ -44,6 +46,14 @@ public sealed class HyperTokenPubSub : IExtension
     {
         ArgumentNullException.ThrowIfNull(system);
         return system.WithExtension<HyperTokenPubSub, HyperTokenPubSubExtensionProvider>();
+    }
+
+    /// <summary>Takes a name that the service has chosen, unless Akka's mediator needs it. Other libraries may start that under its default name.</summary>
+    private static string NameOf(ActorSystem system, PubSubUse theirUse)
+    {
+        const string Setting = "akka.cluster.pub-sub.name";
+        var name = system.Settings.Config.GetString(Setting);
+        return theirUse == PubSubUse.Off && name != DistributedPubSub.DefaultConfig().GetString(Setting) ? name : "hypertoken-mediator";
     }
 }
 

@@ -30,7 +30,7 @@ internal sealed class Mediator(Task<ClusterPeer> starting, DistributedPubSubSett
 
     private bool RoutesToAll => settings.RoutingLogic is BroadcastRoutingLogic;
 
-    private Route GroupRoute => RoutesToAll ? Route.AllOfEachQueue : Route.OneOfEachQueue;
+    private TopicRoute GroupRoute => RoutesToAll ? TopicRoute.AllOfEachQueue : TopicRoute.OneOfEachQueue;
 
     protected override void PreStart() => Self.Tell(new Start());
 
@@ -60,7 +60,7 @@ internal sealed class Mediator(Task<ClusterPeer> starting, DistributedPubSubSett
         {
             _topics ??= (await starting).Topics;
             _patient ??= new PatientPublisher(settings.MaxBufferedMessagePerTopic, (publish, sender) =>
-                TryRouteAsync(publish, publish.SendOneMessageToEachGroup ? GroupRoute : Route.TopicIfHeard, publish.Topic, sender));
+                TryRouteAsync(publish, publish.SendOneMessageToEachGroup ? GroupRoute : TopicRoute.TopicIfHeard, publish.Topic, sender));
         }
         catch (Exception failure)
         {
@@ -76,16 +76,16 @@ internal sealed class Mediator(Task<ClusterPeer> starting, DistributedPubSubSett
         switch (message)
         {
             case Publish publish:
-                Await(RouteAsync(publish, publish.SendOneMessageToEachGroup ? GroupRoute : Route.Topic, publish.Topic, sender));
+                Await(RouteAsync(publish, publish.SendOneMessageToEachGroup ? GroupRoute : TopicRoute.Topic, publish.Topic, sender));
                 break;
             case PublishWithAck publish:
                 Await(_patient.PublishAsync(publish, sender));
                 break;
             case Send send:
-                Await(RouteAsync(send, send.LocalAffinity ? Route.OwnActorOrOne : RoutesToAll ? Route.AllActors : Route.OneActor, send.Path, sender));
+                Await(RouteAsync(send, send.LocalAffinity ? TopicRoute.OwnActorOrOne : RoutesToAll ? TopicRoute.AllActors : TopicRoute.OneActor, send.Path, sender));
                 break;
             case SendToAll send:
-                Await(RouteAsync(send, send.ExcludeSelf ? Route.OtherNodesActors : Route.AllActors, send.Path, sender));
+                Await(RouteAsync(send, send.ExcludeSelf ? TopicRoute.OtherNodesActors : TopicRoute.AllActors, send.Path, sender));
                 break;
             case Subscribe subscribe:
                 _topics.Tell(new TopicActor.Subscribe(RegistrationOf(subscribe.Topic, subscribe.Group), subscribe.Ref)
@@ -138,14 +138,14 @@ internal sealed class Mediator(Task<ClusterPeer> starting, DistributedPubSubSett
         Translate(message, sender);
     }
 
-    private async Task RouteAsync(IWrappedMessage command, Route route, string name, IActorRef sender)
+    private async Task RouteAsync(IWrappedMessage command, TopicRoute route, string name, IActorRef sender)
     {
         if (await TryRouteAsync(command, route, name, sender).ConfigureAwait(false) == 0 && settings.SendToDeadLettersWhenNoSubscribers)
             _deadLetters.Tell(new DeadLetter(command, sender, _self), sender);
     }
 
     /// <summary>Returns the number of nodes that get the object, or null after a failure. Any thread may call it.</summary>
-    private async Task<int?> TryRouteAsync(IWrappedMessage command, Route route, string name, IActorRef sender)
+    private async Task<int?> TryRouteAsync(IWrappedMessage command, TopicRoute route, string name, IActorRef sender)
     {
         try
         {

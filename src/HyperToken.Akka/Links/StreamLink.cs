@@ -33,7 +33,6 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     private int _closed;
     private volatile bool _isEnded;
     private volatile bool _isFaulty;
-    private volatile bool _knowsPacks;
     private volatile List<Frame?>? _unanswered = [];
     private Action? _onRoom;
 
@@ -233,7 +232,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         switch (_queue.Add(frame))
         {
             case (LinkQueue.Offer.Wake or LinkQueue.Offer.Queued) and var offer
-                when _ackDelay is not null && _knowsPacks && frame.Decoded is AckFrame { MayWait: true }:
+                when _ackDelay is not null && Abilities.HasFlag(LinkAbilities.Packs) && frame.Decoded is AckFrame { MayWait: true }:
                 _ackDelay.Queued(isFirst: offer == LinkQueue.Offer.Wake, now);
 
                 // Another thread may have added a frame before the delay began.
@@ -278,7 +277,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
             if (batch.MakesRoom)
                 ReportRoom();
 
-            var frames = _knowsPacks ? batch.Frames : [.. batch.Frames.SelectMany(Unpack)];
+            var frames = Abilities.HasFlag(LinkAbilities.Packs) ? batch.Frames : [.. batch.Frames.SelectMany(Unpack)];
             var before = _writer.Frames;
             if (!await _writer.WriteAsync(frames, batch.LastWord).ConfigureAwait(false))
             {
@@ -365,7 +364,6 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         if (_proven is not null && !hello.Contact.Verify())
             return StreamEnd.Faulty(FrameError.Forged);
 
-        _knowsPacks = hello.Abilities.HasFlag(LinkAbilities.Packs);
         Abilities = hello.Abilities;
         Volatile.Write(ref _remote, hello.Contact);
         _unanswered = null;

@@ -23,7 +23,7 @@ public sealed partial class HyperTokenTopics
     {
         sender ??= ActorCell.GetCurrentSelfOrNoSender();
         return IsSelective(topic)
-            ? RouteAsync(Route.Topic, topic, message, sender)
+            ? RouteAsync(TopicRoute.Topic, topic, message, sender)
             : BroadcastAsync(topic, message, sender, static payload => new PlainPublication(TopicMessage.MessageType, payload));
     }
 
@@ -72,9 +72,9 @@ public sealed partial class HyperTokenTopics
         await (await PublishQuestionAsync<T>(topic, question, limit).ConfigureAwait(false)).All.ConfigureAwait(false);
 
     /// <summary>Sends an object only to the nodes that listen. The task ends with their number.</summary>
-    internal Task<int> RouteAsync(Route route, string name, object message, IActorRef? sender)
+    internal Task<int> RouteAsync(TopicRoute route, string name, object message, IActorRef? sender)
     {
-        if (route is Route.Topic or Route.TopicIfHeard && _host.Router.HasOverflowed)
+        if (route is TopicRoute.Topic or TopicRoute.TopicIfHeard && _host.Router.HasOverflowed)
             return PublishToAllAsync();
 
         using var span = MessageTraces.StartPublish(name, Peer.Id);
@@ -110,16 +110,15 @@ public sealed partial class HyperTokenTopics
 
         async Task<TResult> RouteFirstAsync()
         {
-            await QueueAsync(new RoutedPublication(Route.Topic, topic, message, sender, broadcast.Payload) { Broadcast = broadcast }).ConfigureAwait(false);
+            await QueueAsync(new RoutedPublication(TopicRoute.Topic, topic, message, sender, broadcast.Payload) { Broadcast = broadcast }).ConfigureAwait(false);
             return await broadcast.Task.ConfigureAwait(false);
         }
     }
 
     private Task<int> QueueAsync(RoutedPublication publication)
     {
-        var limit = Peer.Settings.Peer.Broadcast.MaxPayloadBytes;
-        if (publication.Payload.Length > limit)
-            publication.Fail(new ArgumentException($"A payload can have at most {limit} bytes, but this one has {publication.Payload.Length}."));
+        if (OwnMessages.RefusalOf(publication.Payload, Peer.Settings.Peer.Broadcast.MaxPayloadBytes) is { } refusal)
+            publication.Fail(refusal);
         else
             _host.Queue.Add(publication);
 

@@ -34,7 +34,7 @@ public sealed partial class HyperTokenTopics
 
     /// <summary>Does the same as <see cref="SendAsync(string, object)"/>, with options.</summary>
     public Task<bool> SendAsync(string name, object message, SendOptions options) =>
-        SendAsync(options.PrefersThisNode ? Route.OwnActorOrOne : Route.OneActor, name, message, options);
+        SendAsync(options.PrefersThisNode ? TopicRoute.OwnActorOrOne : TopicRoute.OneActor, name, message, options);
 
     /// <summary>Sends an object to all actors with a name.</summary>
     /// <inheritdoc cref="SendAsync(string, object)"/>
@@ -42,7 +42,7 @@ public sealed partial class HyperTokenTopics
 
     /// <summary>Does the same as <see cref="SendToAllAsync(string, object)"/>, with options.</summary>
     public Task<bool> SendToAllAsync(string name, object message, SendOptions options) =>
-        SendAsync(options.SkipsThisNode ? Route.OtherNodesActors : Route.AllActors, name, message, options);
+        SendAsync(options.SkipsThisNode ? TopicRoute.OtherNodesActors : TopicRoute.AllActors, name, message, options);
 
     private static Registration ActorName(string name)
     {
@@ -50,7 +50,7 @@ public sealed partial class HyperTokenTopics
         return new Registration(RegistrationKind.Actor, name);
     }
 
-    private async Task<bool> SendAsync(Route route, string name, object message, SendOptions options) =>
+    private async Task<bool> SendAsync(TopicRoute route, string name, object message, SendOptions options) =>
         await RouteAsync(route, ActorName(name).Name, message, options.Sender ?? ActorCell.GetCurrentSelfOrNoSender()).ConfigureAwait(false) > 0;
 }
 

@@ -11,7 +11,7 @@ namespace HyperToken.Topics;
 /// <param name="message">The object, for the actors of this node.</param>
 /// <param name="sender">The sender that they see.</param>
 /// <param name="payload">The object for other nodes.</param>
-internal sealed class RoutedPublication(Route route, string name, object message, IActorRef? sender, ReadOnlyMemory<byte> payload)
+internal sealed class RoutedPublication(TopicRoute route, string name, object message, IActorRef? sender, ReadOnlyMemory<byte> payload)
     : Publication<int>(TopicMessage.MessageType, payload)
 {
     private int _receivers;
@@ -24,22 +24,15 @@ internal sealed class RoutedPublication(Route route, string name, object message
     /// <summary>Gives the object to the router and to this node's actors. Call it in the topics' actor.</summary>
     public void Send(TopicHost host)
     {
-        if (route == Route.Topic || (route == Route.TopicIfHeard && IsHeard(host)))
+        if (route == TopicRoute.Topic || (route == TopicRoute.TopicIfHeard && host.Router.IsHeard(name)))
+        {
             Publish(host);
-        else if (route == Route.TopicIfHeard)
-            Succeed();
-        else
-            SendToActors(host);
-    }
+            return;
+        }
 
-    private bool IsHeard(TopicHost host) => host.Router.Registry.SubscribersOf(name).Any(each => each.Registration.Kind != RegistrationKind.Queue);
+        if (route != TopicRoute.TopicIfHeard)
+            _receivers = host.Router.Send(route, name, Payload, (to, isForAll) => host.Subscriptions.Tell(to, message, sender, isForAll));
 
-    private void SendToActors(TopicHost host)
-    {
-        var listeners = route is Route.OneOfEachQueue or Route.AllOfEachQueue
-            ? host.Router.Registry.SubscribersOf(name).Select(each => each.Registration).Where(each => each.Kind == RegistrationKind.Queue).Distinct()
-            : [new Registration(RegistrationKind.Actor, name)];
-        _receivers = listeners.Sum(to => route is Route.AllActors or Route.OtherNodesActors or Route.AllOfEachQueue ? SendToAll(host, to) : SendToOne(host, to));
         Succeed();
     }
 
@@ -53,34 +46,7 @@ internal sealed class RoutedPublication(Route route, string name, object message
             Succeed();
     }
 
-    private int SendToOne(TopicHost host, Registration to)
-    {
-        var node = host.Router.SendToOne(to, Payload, prefersOwn: route == Route.OwnActorOrOne);
-        if (node == host.Context.Self)
-            host.Subscriptions.Tell(to, message, sender, isForAll: false);
-
-        return node is null ? 0 : 1;
-    }
-
-    private int SendToAll(TopicHost host, Registration to) =>
-        host.Router.SendToAll(to, Payload) + (route != Route.OtherNodesActors && host.Subscriptions.Tell(to, message, sender, isForAll: true) ? 1 : 0);
-
     private void Succeed() => Result.TrySetResult(_receivers);
-}
-
-/// <summary>The receivers of a <see cref="RoutedPublication"/>.</summary>
-internal enum Route
-{
-    Topic,
-
-    /// <summary>As <see cref="Topic"/>, but an object without subscribers is not kept for late ones, so it can be sent again.</summary>
-    TopicIfHeard,
-    OneActor,
-    OwnActorOrOne,
-    AllActors,
-    OtherNodesActors,
-    OneOfEachQueue,
-    AllOfEachQueue,
 }
 
 /// <summary>The broadcast of an object of a selective topic, for logs and older peers.</summary>

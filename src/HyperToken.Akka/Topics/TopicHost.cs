@@ -16,7 +16,6 @@ namespace HyperToken.Topics;
 internal sealed class TopicHost : ITopicOutput
 {
     private readonly PeerTopics _topics;
-    private readonly HashSet<PeerId> _olderPeers = [];
     private readonly HashSet<PeerId> _dialled = [];
 
     private TopicHost(HyperTokenPeer peer)
@@ -87,11 +86,10 @@ internal sealed class TopicHost : ITopicOutput
     public void LookAround()
     {
         _dialled.Clear();
-        _olderPeers.RemoveWhere(id => !Peer.Memory.Table.Contains(id) || _topics.Links.Find(id)?.KnowsSessions == true);
+        Router.ForgetOlderPeers(id => _topics.Links.Find(id)?.KnowsSessions ?? !Peer.Memory.Table.Contains(id));
         foreach (var neighbour in _topics.Links)
             OnNeighbour(neighbour.Id, isNewLink: false);
 
-        Router.Register(new Registration(RegistrationKind.OlderPeer, Registry.AllTopics), Math.Min(1, _olderPeers.Count));
         var members = Peer.Log.Cluster?.OtherMembers();
         if (members is not null)
             Router.OnMembers([.. members]);
@@ -104,8 +102,8 @@ internal sealed class TopicHost : ITopicOutput
         var link = _topics.Links.Find(id);
         if (link is { KnowsSessions: true })
             Router.OnNeighbour(id, isNewLink);
-        else if (link is not null && _olderPeers.Add(id))
-            Router.Register(new Registration(RegistrationKind.OlderPeer, Registry.AllTopics), 1);
+        else if (link is not null)
+            Router.OnOlderNeighbour(id);
     }
 
     public void Send(PeerId to, SessionPacket packet)

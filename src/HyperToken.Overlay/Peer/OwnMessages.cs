@@ -21,6 +21,10 @@ internal sealed class OwnMessages
         _maxPayloadBytes = maxPayloadBytes;
     }
 
+    /// <summary>Returns the exception for a payload that is too long, or null.</summary>
+    public static ArgumentException? RefusalOf(ReadOnlyMemory<byte> payload, int maxBytes) =>
+        payload.Length > maxBytes ? new ArgumentException($"A payload can have at most {maxBytes} bytes, but this one has {payload.Length}.", nameof(payload)) : null;
+
     /// <summary>Creates the next message.</summary>
     /// <param name="type">The application's name for this type of message.</param>
     /// <param name="payload">The content.</param>
@@ -31,8 +35,8 @@ internal sealed class OwnMessages
     public EnvelopeBody Compose(string type, ReadOnlyMemory<byte> payload, PeerId? target, Instant now, string? clientId = null)
     {
         ArgumentNullException.ThrowIfNull(type);
-        if (payload.Length > _maxPayloadBytes)
-            throw new ArgumentException($"A payload can have at most {_maxPayloadBytes} bytes, but this one has {payload.Length}.", nameof(payload));
+        if (RefusalOf(payload, _maxPayloadBytes) is { } refusal)
+            throw refusal;
         if (type.Length > EnvelopeBody.MaxTypeLength)
             throw new ArgumentException($"A message type can have at most {EnvelopeBody.MaxTypeLength} characters, but this one has {type.Length}.", nameof(type));
 

@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
@@ -20,10 +19,11 @@ internal sealed class TopicRouter : ISessionHandler
     private readonly SessionTable _sessions;
     private readonly RegistryExchange _exchange;
     private readonly Outbox _outbox;
+    private readonly ReceiverChoice _receivers;
+    private readonly HashSet<PeerId> _olderPeers = [];
     private Instant _joinedAt = Instant.Never;
     private bool _expectsOthers;
     private bool _hasLeft;
-    private long _turn;
 
     public TopicRouter(TopicContext context)
     {
@@ -32,6 +32,7 @@ internal sealed class TopicRouter : ISessionHandler
         Registry = new Registry(context);
         _exchange = new RegistryExchange(context, _sessions, Registry);
         _outbox = new Outbox(context, _sessions, Registry);
+        _receivers = new ReceiverChoice(context, _sessions, Registry);
         Groups = new GroupTable(context, _sessions, Registry, _exchange);
         Members = new GroupMembers(context, _sessions, Registry);
     }
@@ -77,6 +78,20 @@ internal sealed class TopicRouter : ISessionHandler
             _sessions.Greet(id);
     }
 
+    /// <summary>Notes a neighbour that knows no sessions. While there is one, all nodes broadcast their selective topics too.</summary>
+    public void OnOlderNeighbour(PeerId id)
+    {
+        if (_olderPeers.Add(id))
+            RegisterOlderPeers();
+    }
+
+    /// <summary>Forgets the older peers that have left or were updated.</summary>
+    public void ForgetOlderPeers(Predicate<PeerId> isGone)
+    {
+        if (_olderPeers.RemoveWhere(isGone) > 0)
+            RegisterOlderPeers();
+    }
+
     /// <summary>Greets a node that has broadcast a selective topic. If only older peers lie between the two, nobody has introduced them.</summary>
     public void OnSelectiveBroadcast(PeerId origin)
     {
@@ -116,26 +131,11 @@ internal sealed class TopicRouter : ISessionHandler
     /// <inheritdoc cref="Outbox.Publish"/>
     public (int Nodes, bool NeedsBroadcast) Publish(string topic, ReadOnlyMemory<byte> payload, bool isBroadcastAnyway) => _outbox.Publish(topic, payload, isBroadcastAnyway);
 
-    /// <summary>Sends a message to the nodes with a registration in turn. Returns the node, or null if there is none. If it is this one, the host delivers.</summary>
-    public TopicNode? SendToOne(Registration to, ReadOnlyMemory<byte> payload, bool prefersOwn)
-    {
-        var chosen = Registry.Like(to.Kind, to.Name, to.Label).MinBy(each => (!prefersOwn || each.Node != _context.Self, each.Node.IsSilent, each.LastTurn));
-        chosen?.LastTurn = ++_turn;
-        if (chosen is not null && chosen.Node != _context.Self)
-            _sessions.Offer(chosen.Node, ItemOf(to, payload, isForAll: false));
+    /// <summary>Whether any node subscribes to a topic. Queues do not count, because they get only what is sent to them.</summary>
+    public bool IsHeard(string topic) => Registry.SubscribersOf(topic).Any(each => each.Registration.Kind != RegistrationKind.Queue);
 
-        return chosen?.Node;
-    }
-
-    /// <summary>Sends a message to all other nodes with a registration, and returns their number.</summary>
-    public int SendToAll(Registration to, ReadOnlyMemory<byte> payload)
-    {
-        var (item, others) = (ItemOf(to, payload, isForAll: true), Registry.Like(to.Kind, to.Name, to.Label).Where(each => each.Node != _context.Self).ToArray());
-        foreach (var other in others)
-            _sessions.Offer(other.Node, item);
-
-        return others.Length;
-    }
+    /// <inheritdoc cref="ReceiverChoice.Send"/>
+    public int Send(TopicRoute route, string name, ReadOnlyMemory<byte> payload, ReceiverChoice.DeliverHere deliverHere) => _receivers.Send(route, name, payload, deliverHere);
 
     /// <summary>Asks for the acknowledgements that would otherwise wait a moment.</summary>
     public void Hurry()
@@ -209,8 +209,7 @@ internal sealed class TopicRouter : ISessionHandler
             _context.Drop(lost, $"gone {node.Name}", $"Node {node.Name} is gone, and did not get {lost} messages that waited for it.");
     }
 
-    private static byte[] ItemOf(Registration to, ReadOnlyMemory<byte> payload, bool isForAll) =>
-        new SessionItem { Sent = new SentMessage { To = to.ToMessage(), IsForAll = isForAll, Message = UnsafeByteOperations.UnsafeWrap(payload) } }.ToByteArray();
+    private void RegisterOlderPeers() => Register(new Registration(RegistrationKind.OlderPeer, Registry.AllTopics), Math.Min(1, _olderPeers.Count));
 
     /// <summary>Items of later versions are skipped.</summary>
     private void OnItem(TopicNode from, SessionItem? item)
@@ -254,17 +253,17 @@ internal sealed class TopicRouter : ISessionHandler
     {
         // The next node must know that this one has no such actor any more, or it might send the message back.
         _exchange.Flush();
-        var chosen = SendToOne(Registration.Of(sent.To), sent.Message.Memory, prefersOwn: true);
-        if (chosen is null)
+        if (!_receivers.SendToOne(Registration.Of(sent.To), sent.Message.Memory, prefersOwn: true, (_, _) => Deliver(from, sent)))
             _context.Drop(1, nameof(SendElsewhere), $"A message for '{sent.To?.Name}' is lost: its receiver has stopped or unsubscribed meanwhile, and there is no other.");
-        else if (chosen == _context.Self)
-            Deliver(from, sent);
     }
 
-    private void Deliver(TopicNode from, SentMessage sent)
+    private bool Deliver(TopicNode from, SentMessage sent)
     {
-        if (Read(from, sent.Message.Span) is { } message)
-            _context.Output.Deliver(message, Registration.Of(sent.To), sent.IsForAll);
+        if (Read(from, sent.Message.Span) is not { } message)
+            return false;
+
+        _context.Output.Deliver(message, Registration.Of(sent.To), sent.IsForAll);
+        return true;
     }
 
     private TopicMessage? Read(TopicNode from, ReadOnlySpan<byte> payload)

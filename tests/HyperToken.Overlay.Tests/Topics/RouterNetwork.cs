@@ -24,6 +24,11 @@ internal sealed class RouterNetwork(ulong seed = 1)
 
     public double Loss { get; set; }
 
+    public int MaxLatencyMs { get; init; } = 20;
+
+    /// <summary>What every packet takes on top of its latency.</summary>
+    public TimeSpan Queueing { get; set; }
+
     public PeerSettings Settings { get; init; } = new();
 
     /// <summary>Starts a node that is linked to the last one only, so the others have to be introduced.</summary>
@@ -54,7 +59,7 @@ internal sealed class RouterNetwork(ulong seed = 1)
     public void Send(RouterNode from, PeerId to, SessionPacket packet)
     {
         if (_random.NextDouble() >= Loss && !from.IsCutOff)
-            _packets.Enqueue((from, to, packet), Now + TimeSpan.FromMilliseconds(_random.Next(1, 20)));
+            _packets.Enqueue((from, to, packet), Now + Queueing + TimeSpan.FromMilliseconds(_random.Next(1, MaxLatencyMs)));
     }
 
     public void Run(double seconds)
@@ -102,6 +107,9 @@ internal sealed class RouterNode : ITopicOutput
 
     public bool IsCutOff { get; set; }
 
+    /// <summary>How many segments it has sent.</summary>
+    public int Segments { get; private set; }
+
     public List<string> Heard { get; } = [];
 
     public List<string> Broadcasts { get; } = [];
@@ -145,7 +153,11 @@ internal sealed class RouterNode : ITopicOutput
         return delivery;
     }
 
-    void ITopicOutput.Send(PeerId to, SessionPacket packet) => _network.Send(this, to, packet);
+    void ITopicOutput.Send(PeerId to, SessionPacket packet)
+    {
+        Segments += packet.Segment.IsEmpty ? 0 : 1;
+        _network.Send(this, to, packet);
+    }
 
     void ITopicOutput.Connect(Contact to)
     {

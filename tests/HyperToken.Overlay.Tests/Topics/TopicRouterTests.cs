@@ -38,6 +38,30 @@ public sealed class TopicRouterTests
         Assert.Empty(nodes[0].Broadcasts);
     }
 
+    [Theory]
+    [InlineData(0, 100, 100)]
+    [InlineData(100, 10, 20)]
+    public void Messages_should_share_segments_only_while_packets_stand_in_a_queue(int queueMs, int least, int most)
+    {
+        var network = new RouterNetwork { MaxLatencyMs = 2 };
+        var nodes = network.Start(2);
+        Array.ForEach(nodes, node => node.Register(Topic, "tea"));
+        network.Run(1);
+        network.Queueing = TimeSpan.FromMilliseconds(queueMs);
+        Talk(10);
+        var before = nodes[0].Segments;
+        Talk(100);
+        network.RunUntil(() => nodes[1].Heard.Count == 110);
+
+        Assert.InRange(nodes[0].Segments - before, least, most);
+
+        void Talk(int messages)
+        {
+            for (var i = 0; i < messages; i++, network.Run(0.05))
+                Array.ForEach(nodes, node => node.Publish("tea", "hot"));
+        }
+    }
+
     [Fact]
     public void A_sync_should_end_when_all_nodes_know_the_subscription_and_not_wait_for_a_silent_one()
     {
@@ -82,9 +106,9 @@ public sealed class TopicRouterTests
     {
         var network = new RouterNetwork();
         var nodes = network.Start(2);
-        nodes[1].Register(OlderPeer, Registry.AllTopics);
+        nodes[1].Do(router => router.OnOlderNeighbour(default));
         network.Run(1);
-        nodes[1].Register(OlderPeer, Registry.AllTopics, count: 0);
+        nodes[1].Do(router => router.ForgetOlderPeers(static _ => true));
         network.Run(100);
         nodes[0].Publish("tea", "still");
         network.Run(30);
@@ -106,7 +130,7 @@ public sealed class TopicRouterTests
 
         nodes[1].Do(router => (leavesWithItsNode ? router.Leave : (Action)(() => router.Register(Worker, 0)))());
         for (var number = 0; number < 4; number++)
-            nodes[0].Do(router => router.SendToOne(Worker, RouterNode.PayloadOf("worker", $"{number}"), prefersOwn: false));
+            nodes[0].Do(router => router.Send(TopicRoute.OneActor, Worker.Name, RouterNode.PayloadOf("worker", $"{number}"), static (_, _) => false));
 
         network.Run(5);
         Assert.Equal(["0", "1", "2", "3"], nodes[2].Heard.Order());

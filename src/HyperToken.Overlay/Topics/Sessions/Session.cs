@@ -22,6 +22,9 @@ internal sealed class Session(TopicContext context, PeerId peer, ulong number)
     private const int MaxSegmentBytes = 30 << 10;
     private const int HeaderBytes = 128;
 
+    /// <summary>With this many items, the packet is only a small part of a segment's cost.</summary>
+    private const int EnoughItems = 16;
+
     /// <summary>The highest <c>max-payload</c> of any peer, and room for its headers.</summary>
     private const int MaxItemBytes = 64 << 20;
 
@@ -30,6 +33,7 @@ internal sealed class Session(TopicContext context, PeerId peer, ulong number)
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(5);
 
+    private readonly Pacer _pacer = new();
     private readonly Queue<byte[]> _unsent = [];
     private readonly Queue<byte[]> _unacknowledged = [];
     private readonly Queue<(byte[] Item, ulong LastSegment)> _inFlight = [];
@@ -63,6 +67,9 @@ internal sealed class Session(TopicContext context, PeerId peer, ulong number)
 
     public Instant NextDeadline => Instant.Min(_probeAt, _owed.Since + AckDelay);
 
+    /// <summary>When items that wait for more to travel with have to leave; null if there are none.</summary>
+    public Instant? PausedUntil => _unsent.Count is > 0 and < EnoughItems && UnsentBytes < MaxSegmentBytes && context.Now < _pacer.NextSegmentAt ? _pacer.NextSegmentAt : null;
+
     /// <summary>The items that have not left yet, so the other side cannot have them.</summary>
     public IEnumerable<byte[]> Unsent => _unsent;
 
@@ -82,7 +89,8 @@ internal sealed class Session(TopicContext context, PeerId peer, ulong number)
     public void Flush()
     {
         // A silent node gets nothing new: if this session ended, the next one would send it again.
-        while (_unsent.Count > 0 && _unacknowledged.Count < WindowSegments && _unacknowledgedBytes < WindowBytes && !IsSilent)
+        var isPaused = PausedUntil is not null;
+        while (!isPaused && _unsent.Count > 0 && _unacknowledged.Count < WindowSegments && _unacknowledgedBytes < WindowBytes && !IsSilent)
         {
             if (_unacknowledged.Count == 0 && _askedAt == Instant.Never)
                 _probeAt = context.Now + ProbeInterval;
@@ -90,6 +98,7 @@ internal sealed class Session(TopicContext context, PeerId peer, ulong number)
             var segment = TakeSegment(++_sent);
             _unacknowledged.Enqueue(segment);
             _unacknowledgedBytes += segment.Length;
+            _pacer.OnSegmentSent(context.Now);
             Send(_sent, segment);
         }
 
@@ -137,6 +146,7 @@ internal sealed class Session(TopicContext context, PeerId peer, ulong number)
         }
 
         _received++;
+        _pacer.OnSegment(TimeSpan.FromMicroseconds(Math.Clamp(_clockLead.Value.Micros - lead, 0, int.MaxValue)), context.Now);
         _owed = (_owed.Segments + 1, _owed.Bytes + packet.Segment.Length, Instant.Min(_owed.Since, context.Now));
         return ReadItems(packet.Segment.Memory, onItem);
     }

@@ -23,15 +23,17 @@ internal sealed class SessionTable(TopicContext context, ISessionHandler handler
     private readonly Dictionary<PeerId, (ulong Life, Instant Until)> _ended = [];
     private readonly HashSet<TopicNode> _touched = [];
     private readonly HashSet<TopicNode> _full = [];
+    private readonly PriorityQueue<TopicNode, Instant> _paused = new();
     private readonly Queue<byte[]> _toSelf = [];
     private ulong _lastNumber = context.Self.Life;
+    private Instant _advanceAt = Instant.Never;
 
     public IReadOnlyCollection<TopicNode> Nodes => _nodes.Values;
 
     /// <summary>Whether a node was ever refused for lack of room. From then on the registry may lack subscribers.</summary>
     public bool HasOverflowed { get; private set; }
 
-    public Instant NextDeadline { get; private set; } = Instant.Never;
+    public Instant NextDeadline => _paused.TryPeek(out _, out var until) ? Instant.Min(until, _advanceAt) : _advanceAt;
 
     /// <summary>Whether publishers may go on.</summary>
     public bool HasRoom => _full.Count == 0;
@@ -133,6 +135,12 @@ internal sealed class SessionTable(TopicContext context, ISessionHandler handler
     /// <summary>Sends what the turn has brought, and does what is due.</summary>
     public void Flush()
     {
+        while (_paused.TryPeek(out var node, out var until) && until <= context.Now)
+        {
+            _paused.Dequeue().IsPaused = false;
+            _touched.Add(node);
+        }
+
         foreach (var node in _touched)
         {
             if (node.IsGone)
@@ -141,7 +149,12 @@ internal sealed class SessionTable(TopicContext context, ISessionHandler handler
                 context.Output.Connect(contact);
 
             node.Session!.Flush();
-            NextDeadline = Instant.Min(NextDeadline, node.Session.NextDeadline);
+            _advanceAt = Instant.Min(_advanceAt, node.Session.NextDeadline);
+            if (!node.IsPaused && node.Session.PausedUntil is { } until)
+            {
+                node.IsPaused = true;
+                _paused.Enqueue(node, until);
+            }
         }
 
         _touched.Clear();
@@ -151,7 +164,7 @@ internal sealed class SessionTable(TopicContext context, ISessionHandler handler
     /// <summary>Probes, acknowledges, and ends the sessions of nodes that stay silent.</summary>
     public void Advance()
     {
-        if (context.Now < NextDeadline)
+        if (context.Now < _advanceAt)
             return;
 
         // Offer limits the messages that wait for a node, but not the registrations.
@@ -162,7 +175,7 @@ internal sealed class SessionTable(TopicContext context, ISessionHandler handler
         foreach (var node in Nodes)
             node.Session!.Advance();
 
-        NextDeadline = Instant.Max(context.Now + Tick, Instant.EarliestOf(Nodes, static node => node.Session!.NextDeadline));
+        _advanceAt = Instant.Max(context.Now + Tick, Instant.EarliestOf(Nodes, static node => node.Session!.NextDeadline));
     }
 
     private void Add(TopicNode to, byte[] item)
@@ -212,7 +225,7 @@ internal sealed class SessionTable(TopicContext context, ISessionHandler handler
             return null;
         }
 
-        NextDeadline = Instant.Min(NextDeadline, context.Now + Tick);
+        _advanceAt = Instant.Min(_advanceAt, context.Now + Tick);
         return _nodes[id] = new TopicNode(id, new Session(context, id, ++_lastNumber));
     }
 

@@ -27,6 +27,9 @@ internal sealed class TopicNode(PeerId id, Session? session)
     /// <summary>The last sync that it has answered.</summary>
     public ulong Synced { get; set; }
 
+    /// <summary>Whether the table waits for the end of a pause in its session.</summary>
+    public bool IsPaused { get; set; }
+
     public bool IsGone { get; set; }
 
     public bool IsOpen => Life > 0 && !IsGone;

@@ -1,0 +1,69 @@
+using Google.Protobuf;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Topics;
+
+/// <summary>Chooses the nodes that get a message for registered actors or for queues, and sends it to them.</summary>
+internal sealed class ReceiverChoice(TopicContext context, SessionTable sessions, Registry registry)
+{
+    private long _turn;
+
+    /// <summary>Hands a message to one or all of this node's actors under a registration. Returns false if there are none.</summary>
+    public delegate bool DeliverHere(Registration to, bool isForAll);
+
+    /// <summary>Returns the number of nodes that get the message, this one included.</summary>
+    public int Send(TopicRoute route, string name, ReadOnlyMemory<byte> payload, DeliverHere deliverHere)
+    {
+        var listeners = route is TopicRoute.OneOfEachQueue or TopicRoute.AllOfEachQueue
+            ? registry.SubscribersOf(name).Select(each => each.Registration).Where(each => each.Kind == RegistrationKind.Queue).Distinct()
+            : [new Registration(RegistrationKind.Actor, name)];
+        return listeners.Sum(to => route switch
+        {
+            TopicRoute.OtherNodesActors => SendToOthers(to, payload),
+            TopicRoute.AllActors or TopicRoute.AllOfEachQueue => SendToOthers(to, payload) + (deliverHere(to, isForAll: true) ? 1 : 0),
+            _ => SendToOne(to, payload, prefersOwn: route == TopicRoute.OwnActorOrOne, deliverHere) ? 1 : 0,
+        });
+    }
+
+    /// <summary>Sends a message to the nodes with a registration in turn. Returns false if there is none.</summary>
+    public bool SendToOne(Registration to, ReadOnlyMemory<byte> payload, bool prefersOwn, DeliverHere deliverHere)
+    {
+        if (registry.Like(to.Kind, to.Name, to.Label).MinBy(each => (!prefersOwn || each.Node != context.Self, each.Node.IsSilent, each.LastTurn)) is not { } chosen)
+            return false;
+
+        chosen.LastTurn = ++_turn;
+        if (chosen.Node == context.Self)
+            deliverHere(to, isForAll: false);
+        else
+            sessions.Offer(chosen.Node, ItemOf(to, payload, isForAll: false));
+
+        return true;
+    }
+
+    private static byte[] ItemOf(Registration to, ReadOnlyMemory<byte> payload, bool isForAll) =>
+        new SessionItem { Sent = new SentMessage { To = to.ToMessage(), IsForAll = isForAll, Message = UnsafeByteOperations.UnsafeWrap(payload) } }.ToByteArray();
+
+    private int SendToOthers(Registration to, ReadOnlyMemory<byte> payload)
+    {
+        var (item, others) = (ItemOf(to, payload, isForAll: true), registry.Like(to.Kind, to.Name, to.Label).Where(each => each.Node != context.Self).ToArray());
+        foreach (var other in others)
+            sessions.Offer(other.Node, item);
+
+        return others.Length;
+    }
+}
+
+/// <summary>The receivers of an object that goes only to the nodes that listen.</summary>
+internal enum TopicRoute
+{
+    Topic,
+
+    /// <summary>As <see cref="Topic"/>, but an object without subscribers is not kept for late ones, so it can be sent again.</summary>
+    TopicIfHeard,
+    OneActor,
+    OwnActorOrOne,
+    AllActors,
+    OtherNodesActors,
+    OneOfEachQueue,
+    AllOfEachQueue,
+}

@@ -1,0 +1,31 @@
+namespace HyperToken.Overlay.Topics;
+
+/// <summary>
+/// Says when a session may send its next short segment. A packet costs several times as much as an item, so while packets stand in queues,
+/// the items of a few round trips travel together. As with Nagle's algorithm, the first item after a pause never waits.
+/// </summary>
+internal sealed class Pacer
+{
+    private const int DelaysPerPause = 6;
+
+    /// <summary>Shorter delays are jitter, or the drift of two clocks.</summary>
+    private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan DelayLasts = TimeSpan.FromSeconds(1);
+
+    private (TimeSpan Delay, Instant At) _lastSegment;
+    private TimeSpan _pause;
+
+    public Instant NextSegmentAt { get; private set; }
+
+    /// <summary>Notes how much longer a segment of the other side has taken than its fastest packet. One slow segment alone does not mean a queue.</summary>
+    /// <remarks>Bare acknowledgements are too rare to tell when a queue has gone, so a lone publisher would pause with idle links.</remarks>
+    public void OnSegment(TimeSpan delay, Instant now)
+    {
+        var standing = delay < _lastSegment.Delay ? delay : _lastSegment.Delay;
+        _pause = standing < MinDelay ? TimeSpan.Zero : standing < MaxPause / DelaysPerPause ? standing * DelaysPerPause : MaxPause;
+        _lastSegment = (delay, now);
+    }
+
+    public void OnSegmentSent(Instant now) => NextSegmentAt = now - _lastSegment.At < DelayLasts ? now + _pause : now;
+}
