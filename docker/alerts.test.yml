@@ -1,6 +1,6 @@
 # promtool test rules docker/alerts.test.yml
 rule_files: [alerts.yml]
-evaluation_interval: 1m
+evaluation_interval: 15s
 
 tests:
   - name: a healthy network with one publisher is quiet
@@ -32,17 +32,23 @@ tests:
         alertname: HyperTokenDown
         exp_alerts:
           - exp_labels: { job: hypertoken, instance: a }
-            exp_annotations: { summary: "a does not answer" }
+            exp_annotations:
+              summary: "a does not answer"
+              description: "See whether the process runs, and read its log. If you have removed it, remove it from Prometheus too."
       - eval_time: 8m
         alertname: HyperTokenAlone
         exp_alerts:
           - exp_labels: { job: hypertoken, instance: b }
-            exp_annotations: { summary: "b has no link to any other peer" }
+            exp_annotations:
+              summary: "b has no link to any other peer"
+              description: "Check that it reaches the addresses of --join, and has the network's secret."
       - eval_time: 8m
         alertname: HyperTokenSplit
         exp_alerts:
           - exp_labels: { job: hypertoken }
-            exp_annotations: { summary: "Some peers see only a part of the network: it may be in pieces" }
+            exp_annotations:
+              summary: "Some peers see only a part of the network: it may be in pieces"
+              description: "Name a peer of each side in --join. Separate networks need separate job names."
 
   - name: a peer that gets less than the others
     interval: 1m
@@ -58,7 +64,9 @@ tests:
         alertname: HyperTokenMissesMessages
         exp_alerts:
           - exp_labels: { job: hypertoken, instance: a }
-            exp_annotations: { summary: "a gets less than half of what the others get" }
+            exp_annotations:
+              summary: "a gets less than half of what the others get"
+              description: "Look at its CPU time and at 'hypertoken inspect links': it is too slow, or was cut off."
 
   - name: seven peers, cut four to three
     interval: 1m
@@ -75,7 +83,9 @@ tests:
         alertname: HyperTokenSplit
         exp_alerts:
           - exp_labels: { job: hypertoken }
-            exp_annotations: { summary: "Some peers see only a part of the network: it may be in pieces" }
+            exp_annotations:
+              summary: "Some peers see only a part of the network: it may be in pieces"
+              description: "Name a peer of each side in --join. Separate networks need separate job names."
 
   - name: two equal halves
     interval: 1m
@@ -89,7 +99,9 @@ tests:
         alertname: HyperTokenSplit
         exp_alerts:
           - exp_labels: { job: hypertoken }
-            exp_annotations: { summary: "Some peers see only a part of the network: it may be in pieces" }
+            exp_annotations:
+              summary: "Some peers see only a part of the network: it may be in pieces"
+              description: "Name a peer of each side in --join. Separate networks need separate job names."
 
   - name: a subscriber that is stuck, and one that keeps up
     interval: 15s
@@ -101,7 +113,9 @@ tests:
         alertname: HyperTokenSubscriptionBehind
         exp_alerts:
           - exp_labels: { instance: a, hypertoken_subscription: billing }
-            exp_annotations: { summary: "Subscription billing on a is 2m 0s behind" }
+            exp_annotations:
+              summary: "Subscription billing on a is 2m 0s behind"
+              description: "'hypertoken inspect log' shows its state. It may have no subscriber, or one that is slow or does not confirm."
 
   - name: a gap before the first scrape, and a full disk
     interval: 1m
@@ -114,7 +128,9 @@ tests:
         alertname: HyperTokenSubscriptionGap
         exp_alerts:
           - exp_labels: { instance: a, hypertoken_subscription: billing }
-            exp_annotations: { summary: "Subscription billing on a has missed messages" }
+            exp_annotations:
+              summary: "Subscription billing on a has missed messages"
+              description: "The log says which messages are lost. Give some peers a log file, or raise its limits."
       - eval_time: 15m
         alertname: HyperTokenSubscriptionGap
         exp_alerts: []
@@ -122,4 +138,73 @@ tests:
         alertname: HyperTokenLogFileFails
         exp_alerts:
           - exp_labels: { instance: a }
-            exp_annotations: { summary: "a cannot use its log file" }
+            exp_annotations:
+              summary: "a cannot use its log file"
+              description: "Make room on its disk; 'hypertoken status' names the cause. Publishing fails meanwhile."
+
+  - name: a cut is told within a minute, and a crash with a restart is no cut
+    interval: 15s
+    input_series:
+      - { series: 'hypertoken_peer_uptime_seconds{job="cut", instance="a", hypertoken_peer_id="aa"}', values: "900+15x8" }
+      - { series: 'hypertoken_peer_uptime_seconds{job="crash", instance="a", hypertoken_peer_id="aa"}', values: "1+15x8" }
+      - { series: 'hypertoken_neighbour_silence_seconds{job="cut", instance="b", hypertoken_neighbour_id="aa"}', values: "10+15x8" }
+      - { series: 'hypertoken_neighbour_silence_seconds{job="cut", instance="c", hypertoken_neighbour_id="aa"}', values: "10+15x8" }
+      - { series: 'hypertoken_neighbour_silence_seconds{job="cut", instance="d", hypertoken_neighbour_id="aa"}', values: "10+15x8" }
+      - { series: 'hypertoken_neighbour_silence_seconds{job="crash", instance="b", hypertoken_neighbour_id="aa"}', values: "10+15x8" }
+      - { series: 'hypertoken_neighbour_silence_seconds{job="crash", instance="c", hypertoken_neighbour_id="aa"}', values: "10+15x8" }
+      - { series: 'hypertoken_neighbour_silence_seconds{job="crash", instance="d", hypertoken_neighbour_id="aa"}', values: "10+15x8" }
+    alert_rule_test:
+      - eval_time: 30s
+        alertname: HyperTokenPartition
+        exp_alerts:
+          - exp_labels: { job: cut }
+            exp_annotations:
+              summary: "Peers that run have stopped hearing each other"
+              description: "Mend the connection between them within two minutes, and nothing is lost. 'hypertoken status' lists the other side as missing."
+
+  - name: things that run out
+    interval: 15s
+    input_series:
+      - { series: 'hypertoken_certificate_remaining_days{instance="a"}', values: "3.25x4" }
+      - { series: 'hypertoken_certificate_remaining_days{instance="b"}', values: "60x4" }
+      - { series: 'hypertoken_disk_free_bytes{instance="a", hypertoken_file="claims"}', values: "0x4" }
+      - { series: 'hypertoken_claim_file_failures_total{instance="a"}', values: "0+3x4" }
+      - { series: 'hypertoken_files_open{instance="a"}', values: "800x4" }
+      - { series: 'hypertoken_files_limit{instance="a"}', values: "1024x4" }
+      - { series: 'hypertoken_handshake_other_secret_total{instance="a"}', values: "0+1x4" }
+    alert_rule_test:
+      - eval_time: 30s
+        alertname: HyperTokenCertificateEnds
+        exp_alerts:
+          - exp_labels: { instance: a }
+            exp_annotations:
+              summary: "The certificate of a has 3.2 days left"
+              description: "Replace the files of --certificate and --certificate-key. No restart is needed."
+      - eval_time: 30s
+        alertname: HyperTokenDiskFull
+        exp_alerts:
+          - exp_labels: { instance: a, hypertoken_file: claims }
+            exp_annotations:
+              summary: "The disk under the claims of a is nearly full"
+              description: "Make room there. No restart is needed."
+      - eval_time: 30s
+        alertname: HyperTokenClaimFileFails
+        exp_alerts:
+          - exp_labels: { instance: a }
+            exp_annotations:
+              summary: "a cannot write its file of claims"
+              description: "Make room on its disk, and do not restart it before: new claims are in memory only."
+      - eval_time: 30s
+        alertname: HyperTokenFewFiles
+        exp_alerts:
+          - exp_labels: { instance: a }
+            exp_annotations:
+              summary: "a has 800 files open, and will soon refuse connections"
+              description: "Raise ulimit -n or LimitNOFILE."
+      - eval_time: 30s
+        alertname: HyperTokenOtherSecret
+        exp_alerts:
+          - exp_labels: { instance: a }
+            exp_annotations:
+              summary: "a meets peers with another network secret"
+              description: "If they are yours, give all the same secrets and run 'hypertoken reload'. 'hypertoken status' names them."

@@ -1,19 +1,37 @@
-# Alerts for Prometheus. docs/operating.md says what to do about each. Their tests: promtool test rules docker/alerts.test.yml
+# Alerts for Prometheus, each with its remedy. They expect a scrape every 15 s or sooner.
+# Their tests: promtool test rules docker/alerts.test.yml
 groups:
   - name: hypertoken
     rules:
       - alert: HyperTokenDown
         expr: up{job="hypertoken"} == 0
-        for: 1m
+        for: 30s
         annotations:
           summary: "{{ $labels.instance }} does not answer"
+          description: "See whether the process runs, and read its log. If you have removed it, remove it from Prometheus too."
 
       - alert: HyperTokenAlone
         expr: hypertoken_link_open == 0
-        for: 2m
+        for: 30s
         annotations:
           summary: "{{ $labels.instance }} has no link to any other peer"
+          description: "Check that it reaches the addresses of --join, and has the network's secret."
 
+      # Peers have lost neighbours which Prometheus still reaches, and which have not restarted since. The sizes of the pieces do not matter.
+      - alert: HyperTokenPartition
+        expr: >-
+          count by (job) (
+          hypertoken_neighbour_silence_seconds
+          < on (job, hypertoken_neighbour_id) group_left ()
+          max by (job, hypertoken_neighbour_id) (label_replace(hypertoken_peer_uptime_seconds, "hypertoken_neighbour_id", "$1", "hypertoken_peer_id", "(.+)"))
+          ) >= 3
+        for: 15s
+        keep_firing_for: 15s
+        annotations:
+          summary: "Peers that run have stopped hearing each other"
+          description: "Mend the connection between them within two minutes, and nothing is lost. 'hypertoken status' lists the other side as missing."
+
+      # For pieces that have never met, or have forgotten each other.
       # The estimates of small networks are exact. Those of large ones differ by some percent.
       # In pieces of about the same size the estimates agree, but Prometheus reaches twice as many peers as they see.
       - alert: HyperTokenSplit
@@ -23,6 +41,7 @@ groups:
         for: 5m
         annotations:
           summary: "Some peers see only a part of the network: it may be in pieces"
+          description: "Name a peer of each side in --join. Separate networks need separate job names."
 
       # A peer does not receive what it publishes itself.
       - alert: HyperTokenMissesMessages
@@ -33,29 +52,34 @@ groups:
         for: 5m
         annotations:
           summary: "{{ $labels.instance }} gets less than half of what the others get"
+          description: "Look at its CPU time and at 'hypertoken inspect links': it is too slow, or was cut off."
 
       - alert: HyperTokenDrops
         expr: rate(hypertoken_link_dropped_total[5m]) > 1
         for: 5m
         annotations:
           summary: "Links of {{ $labels.instance }} drop {{ $value | humanize }} messages a second, because somebody reads too slowly"
+          description: "Give slow receivers a better connection, or publish less. Peers fetch what was dropped."
 
       - alert: HyperTokenForgetsEarly
         expr: increase(hypertoken_repair_forgotten_early_total[10m]) > 0
         for: 10m
         annotations:
           summary: "{{ $labels.instance }} keeps messages for less than two minutes, so peers that are cut off for longer lose some"
+          description: "Raise broadcast.repair.max-messages or max-bytes if peers are often cut off for long."
 
       - alert: HyperTokenNotUnderstood
         expr: increase(hypertoken_frame_errors_total[10m]) > 0
         annotations:
           summary: "{{ $labels.instance }} gets frames that it does not understand ({{ $labels.error_type }})"
+          description: "Somebody speaks another version, or sends nonsense. The log of level debug says who."
 
       - alert: HyperTokenClientsTooSlow
         expr: rate(hypertoken_relay_message_dropped_total[5m]) > 1
         for: 5m
         annotations:
           summary: "Clients of {{ $labels.instance }} read too slowly and miss {{ $value | humanize }} messages a second"
+          description: "'hypertoken status --clients' shows who. Publish less, or raise relay.queue. Only hypertoken.js fetches what was dropped."
 
       # Without a log file, messages are kept for two minutes.
       - alert: HyperTokenSubscriptionBehind
@@ -63,6 +87,7 @@ groups:
         for: 30s
         annotations:
           summary: "Subscription {{ $labels.hypertoken_subscription }} on {{ $labels.instance }} is {{ $value | humanizeDuration }} behind"
+          description: "'hypertoken inspect log' shows its state. It may have no subscriber, or one that is slow or does not confirm."
 
       # Most gaps follow a restart and precede the first scrape, so a new series counts too.
       - alert: HyperTokenSubscriptionGap
@@ -71,8 +96,40 @@ groups:
           or (hypertoken_subscription_gaps_total > 0 unless hypertoken_subscription_gaps_total offset 10m)
         annotations:
           summary: "Subscription {{ $labels.hypertoken_subscription }} on {{ $labels.instance }} has missed messages"
+          description: "The log says which messages are lost. Give some peers a log file, or raise its limits."
 
       - alert: HyperTokenLogFileFails
         expr: increase(hypertoken_log_file_failures_total[5m]) > 0
         annotations:
           summary: "{{ $labels.instance }} cannot use its log file"
+          description: "Make room on its disk; 'hypertoken status' names the cause. Publishing fails meanwhile."
+
+      - alert: HyperTokenClaimFileFails
+        expr: increase(hypertoken_claim_file_failures_total[1m]) > 0
+        annotations:
+          summary: "{{ $labels.instance }} cannot write its file of claims"
+          description: "Make room on its disk, and do not restart it before: new claims are in memory only."
+
+      - alert: HyperTokenDiskFull
+        expr: hypertoken_disk_free_bytes < 64 * 1024 * 1024
+        annotations:
+          summary: "The disk under the {{ $labels.hypertoken_file }} of {{ $labels.instance }} is nearly full"
+          description: "Make room there. No restart is needed."
+
+      - alert: HyperTokenCertificateEnds
+        expr: hypertoken_certificate_remaining_days < 14
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} has {{ $value | printf \"%.1f\" }} days left"
+          description: "Replace the files of --certificate and --certificate-key. No restart is needed."
+
+      - alert: HyperTokenFewFiles
+        expr: hypertoken_files_open > 0.75 * hypertoken_files_limit
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value }} files open, and will soon refuse connections"
+          description: "Raise ulimit -n or LimitNOFILE."
+
+      - alert: HyperTokenOtherSecret
+        expr: increase(hypertoken_handshake_other_secret_total[1m]) > 0
+        annotations:
+          summary: "{{ $labels.instance }} meets peers with another network secret"
+          description: "If they are yours, give all the same secrets and run 'hypertoken reload'. 'hypertoken status' names them."

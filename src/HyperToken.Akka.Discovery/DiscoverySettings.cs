@@ -1,6 +1,7 @@
 using System.Net;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Event;
 using HyperToken.Configuration;
 using HyperToken.Overlay.Handshake;
 using HyperToken.Seeds;
@@ -43,13 +44,22 @@ internal sealed record DiscoverySettings
         var peer = reader.Section("peer");
         return new DiscoverySettings
         {
-            Secret = reader.Secret("secret", NetworkSecret.MinLength) ?? new SettingsReader(system.Settings.Config, "hypertoken").Secret("network-secret", NetworkSecret.MinLength),
+            Secret = reader.Secret("secret", NetworkSecret.MinLength) ?? NetworkSecretOf(system),
             Listen = Read(peer, "listen", "an IP address and a port, such as 10.0.0.5:4100", ReadEndpoint),
             Address = Read(peer, "address", "ws://host:port/overlay or wss://…", PeerAddress.Parse),
             Seeds = peer.List("seeds", SeedSource.Forms, text => SeedSource.TryParse(text, out _) ? text : null),
             ContactsPath = Read(peer, "contacts", "a path", text => text),
             Bootstrap = BootstrapSettings.Read(reader.Section("bootstrap"), system.Name),
         };
+    }
+
+    private static string? NetworkSecretOf(ActorSystem system)
+    {
+        var secrets = new SettingsReader(system.Settings.Config, "hypertoken").Secrets("network-secret", NetworkSecret.MinLength);
+        if (secrets.Count > 1)
+            system.Log.Warning("Discovery uses only the first network secret. Set {Setting} to that one before you change their order, or instances will not find each other", $"{Root}.secret");
+
+        return secrets.Count > 0 ? secrets[0] : null;
     }
 
     /// <summary>.NET takes an address without a port for one with port 0, which would be any port.</summary>

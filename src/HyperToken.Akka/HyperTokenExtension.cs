@@ -34,7 +34,6 @@ namespace HyperToken;
 /// </code></example>
 public sealed class HyperTokenExtension : IExtension
 {
-    private readonly ClaimFiles _claimFiles;
     private readonly ShutdownTask _subscriptions;
 
     internal HyperTokenExtension(ExtendedActorSystem system)
@@ -54,13 +53,13 @@ public sealed class HyperTokenExtension : IExtension
         Limits = new LimitLog(Logging.GetLogger(system, typeof(HyperTokenExtension)));
         Guardian = system.ActorOf(Props.Create<HyperTokenGuardian>().WithDeploy(Deploy.Local), "hypertoken");
 
-        _claimFiles = new ClaimFiles(props => Guardian.Ask<IActorRef>(new HyperTokenGuardian.StartCompanion(props, "claims"), Settings.AskTimeout));
+        ClaimFiles = new ClaimFiles(props => Guardian.Ask<IActorRef>(new HyperTokenGuardian.StartCompanion(props, "claims"), Settings.AskTimeout));
 
         // Relays first: they publish that their clients are gone, which needs a peer.
         Relays = new ShutdownTask(system, CoordinatedShutdown.PhaseServiceUnbind, "hypertoken-close-relays");
         _subscriptions = new ShutdownTask(system, CoordinatedShutdown.PhaseServiceRequestsDone, "hypertoken-save-cursors");
         Peers = new ShutdownTask(system, LeavePhase.Name, "hypertoken-leave");
-        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "hypertoken-close-claims", () => _claimFiles.CloseAsync(Settings.AskTimeout));
+        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "hypertoken-close-claims", () => ClaimFiles.CloseAsync(Settings.AskTimeout));
     }
 
     /// <summary>The settings of every peer that is started without settings of its own.</summary>
@@ -77,6 +76,8 @@ public sealed class HyperTokenExtension : IExtension
 
     /// <summary>Warns of limits that any peer or relay of this system has reached.</summary>
     internal LimitLog Limits { get; }
+
+    internal ClaimFiles ClaimFiles { get; }
 
     /// <summary>The parent of all peers.</summary>
     internal IActorRef Guardian { get; }
@@ -167,7 +168,7 @@ public sealed class HyperTokenExtension : IExtension
         if (options.Id is null && options.Keys is null)
             Limits.WarnOf(nameof(settings.ClaimsFile), $"A peer keeps claims in {path}, but has a new id after each start, and so will not find them. Give it a key.");
 
-        var file = await _claimFiles.OpenAsync(path).ConfigureAwait(false);
+        var file = await ClaimFiles.OpenAsync(path).ConfigureAwait(false);
         memory.Claims = await file.Ask<Claim[]>(new ClaimFileActor.Read(memory.Self.Id), settings.AskTimeout).ConfigureAwait(false);
         return file;
     }

@@ -1,6 +1,7 @@
 using System.Security.Authentication;
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Configuration;
 using HyperToken.Links;
 using HyperToken.Links.Channels;
 using HyperToken.Links.Tls;
@@ -47,6 +48,13 @@ public sealed partial class HyperTokenPeer
 
     /// <summary>Says goodbye over a channel that <see cref="AcceptAsync"/> has returned, and closes it: the server that holds it is about to stop.</summary>
     internal void HangUp(IByteChannel channel) => Actor.Tell(new TransportActor.HangUp(channel), ActorRefs.NoSender);
+
+    /// <summary>Follows the secrets and allowed peers of other settings from now on, and closes the links that these would not admit.</summary>
+    internal void ReloadAdmission(HyperTokenSettings settings)
+    {
+        foreach (var channel in Authentication.Admission.Reload(settings))
+            Actor.Tell(new TransportActor.Revoke(channel), ActorRefs.NoSender);
+    }
 
     private void HandOver(object message, IByteChannel channel)
     {

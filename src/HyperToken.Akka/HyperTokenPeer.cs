@@ -82,6 +82,9 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     /// <summary>Counts the clients of the peer's relay; null if it has none.</summary>
     internal Func<int>? CountClients { get; set; }
 
+    /// <summary>Describes the certificate of its server for HTTPS; null without one.</summary>
+    internal Func<CertificateDates>? Certificate { get; set; }
+
     /// <summary>The strategy the peer follows now, read without asking its actor; <see cref="RoutingStrategy.Auto"/> until the peer has chosen one.</summary>
     internal RoutingStrategy Strategy => _memory.Strategy;
 
@@ -187,6 +190,7 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
         // First, because subscribers may publish while they handle their last messages.
         await StopSubscriptionsAsync().ConfigureAwait(false);
         wait = await _memory.Topics.LeaveAsync(wait).ConfigureAwait(false);
+        await (Status?.SayGoodbyeAsync() ?? Task.CompletedTask).ConfigureAwait(false);
         _memory.Publications.IsLeaving = true;
         try
         {

@@ -10,6 +10,7 @@ using HyperToken.Node.Inspect;
 using HyperToken.Node.MessageLog;
 using HyperToken.Node.Peer;
 using HyperToken.Node.Relay;
+using HyperToken.Node.Reload;
 using HyperToken.Node.Simulate;
 using HyperToken.Node.Simulate.Search;
 using HyperToken.Node.Soak;
@@ -101,6 +102,7 @@ internal static class HyperTokenCommandLine
         root.Subcommands.Add(SimulateCommand.Create(simulator, searcher));
         root.Subcommands.Add(StatusCommand.Create());
         root.Subcommands.Add(InspectCommand.Create());
+        root.Subcommands.Add(ReloadCommand.Create());
         root.Subcommands.Add(LogCommand.Create());
         root.Subcommands.Add(HealthCommand.Create());
         root.Subcommands.Add(SoakCommand.Create());

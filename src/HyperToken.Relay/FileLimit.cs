@@ -1,4 +1,4 @@
-using System.Runtime.InteropServices;
+using HyperToken.Inspection;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -12,37 +12,19 @@ namespace HyperToken.Relay;
 internal static class FileLimit
 {
     private const ulong MaxReserve = 256;
-    private const int OpenFilesOnLinux = 7;
-    private const int OpenFilesOnMacOS = 8;
 
     /// <summary>Whether a connection has a descriptor of the reserve. Clients must not keep it; peers and health checks may.</summary>
-    public static bool IsNear(IFeatureCollection connection) => Limit() is { } limit && DescriptorOf(connection) >= limit - ReserveOf(limit);
+    public static bool IsNear(IFeatureCollection connection) => OpenFiles.Limit() is { } limit && DescriptorOf(connection) >= limit - ReserveOf(limit);
 
     /// <summary>Whether a connection has a descriptor of the upper half of the reserve, which is for the process itself.</summary>
-    public static bool IsReached(IFeatureCollection connection) => Limit() is { } limit && DescriptorOf(connection) >= limit - (ReserveOf(limit) / 2);
+    public static bool IsReached(IFeatureCollection connection) => OpenFiles.Limit() is { } limit && DescriptorOf(connection) >= limit - (ReserveOf(limit) / 2);
 
     /// <summary>Tells the operator, once the peer has started, that connections are refused.</summary>
     public static void Warn(HyperTokenPeer? peer) =>
-        peer?.Extension.Limits.Warn($"the limit of {Limit()} open files (ulimit -n, LimitNOFILE)", "further connections are refused");
+        peer?.Extension.Limits.Warn($"the limit of {OpenFiles.Limit()} open files (ulimit -n, LimitNOFILE)", "further connections are refused");
 
     private static ulong ReserveOf(ulong limit) => Math.Min(limit / 8, MaxReserve);
 
     private static ulong DescriptorOf(IFeatureCollection connection) =>
         (ulong)(connection.Get<IConnectionSocketFeature>()?.Socket.SafeHandle.DangerousGetHandle() ?? 0);
-
-    /// <summary>Asks the system every time, because an operator may raise the limit of a running process. Windows has none.</summary>
-    private static ulong? Limit()
-    {
-        if (!Environment.Is64BitProcess || !(OperatingSystem.IsLinux() || OperatingSystem.IsMacOS()))
-            return null;
-
-        return GetLimits(OperatingSystem.IsLinux() ? OpenFilesOnLinux : OpenFilesOnMacOS, out var limits) == 0 ? limits.Soft : null;
-    }
-
-    [DllImport("libc", EntryPoint = "getrlimit")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static extern int GetLimits(int resource, out Limits limits);
-
-    [StructLayout(LayoutKind.Sequential)]
-    private readonly record struct Limits(ulong Soft, ulong Hard);
 }

@@ -61,7 +61,7 @@ public sealed class SavedFileTests
 
     [Theory]
     [InlineData("s3cret", "it has only 6 characters")]
-    [InlineData("# ours\ns3cret-0123456789abcdef", "it has more than one line")]
+    [InlineData("1\n2\n3\n4\n5\n6\n7\n8\ns3cret-0123456789abcdef", "it has more than ")]
     [InlineData("s3cret 0123456789abcdef", "character 7 is not allowed")]
     public async Task A_bad_secret_should_be_refused_by_its_file_without_showing_it(string secret, string said)
     {

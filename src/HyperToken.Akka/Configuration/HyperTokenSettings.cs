@@ -102,7 +102,7 @@ public sealed record HyperTokenSettings
             Link = LinkSettings.Read(reader),
             Publish = ReadPublish(reader.Section("publish")),
             AskTimeout = reader.Duration("ask-timeout", TimeSpan.FromSeconds(1), TimeSpan.FromHours(1)),
-            NetworkSecret = reader.Secret("network-secret", NetworkSecret.MinLength) is { } secret ? new NetworkSecret(secret) : null,
+            NetworkSecret = reader.Secrets("network-secret", NetworkSecret.MinLength) is [_, ..] secrets ? new NetworkSecret(secrets) : null,
             AllowedPeers = ReadPeers(reader),
             ClaimsFile = reader.Section("claims").Text("file") is { Length: > 0 } file ? file : null,
             Log = LogSection.Read(reader.Section("log")),

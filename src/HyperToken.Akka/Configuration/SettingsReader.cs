@@ -7,6 +7,9 @@ namespace HyperToken.Configuration;
 /// <summary>Reads settings below one path, and refuses those outside their range by name.</summary>
 internal sealed class SettingsReader
 {
+    /// <summary>Each accepted secret costs every handshake a little.</summary>
+    public const int MaxSecrets = 8;
+
     private readonly Config _config;
     private readonly string _root;
 
@@ -70,15 +73,13 @@ internal sealed class SettingsReader
     }
 
     /// <summary>A text that nobody may see, so that messages do not repeat it; null if it is empty.</summary>
-    public string? Secret(string name, int minLength)
-    {
-        var text = Text(name);
-        if (string.IsNullOrEmpty(text))
-            return null;
+    public string? Secret(string name, int minLength) => Text(name) is { Length: > 0 } text ? CheckSecret(name, text, minLength) : null;
 
-        return text.Length >= minLength && text.All(character => character is > ' ' and <= '~')
-            ? text
-            : throw new HyperTokenConfigurationException(PathOf(name), "not a good secret", $"at least {minLength} printable ASCII characters without spaces");
+    /// <summary>One secret or several. Spaces part them as a list does, because an environment variable may hold a secret that looks like a list.</summary>
+    public IReadOnlyList<string> Secrets(string name, int minLength)
+    {
+        string[] secrets = [.. List(name, "", static text => text).SelectMany(text => text.Split(' ')).Select(text => CheckSecret(name, text, minLength))];
+        return secrets.Length <= MaxSecrets ? secrets : throw new HyperTokenConfigurationException(PathOf(name), $"{secrets.Length} secrets", $"at most {MaxSecrets}");
     }
 
     public bool Flag(string name) => Text(name)?.ToLowerInvariant() switch
@@ -124,6 +125,10 @@ internal sealed class SettingsReader
             return null;
         }
     }
+
+    private string CheckSecret(string name, string text, int minLength) => text.Length >= minLength && text.All(character => character is > ' ' and <= '~')
+        ? text
+        : throw new HyperTokenConfigurationException(PathOf(name), "not a good secret", $"at least {minLength} printable ASCII characters without spaces");
 
     private int? TryInt(string name, int min, int max) =>
         int.TryParse(Text(name), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var value) && value >= min && value <= max ? value : null;

@@ -24,20 +24,28 @@ public sealed class NetworkStatus
     /// <inheritdoc cref="StatusQuestion.MaxAnswers"/>
     public const int MaxAnswers = StatusQuestion.MaxAnswers;
 
-    private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(1);
-    private static readonly string Version =
+    internal static readonly string Version =
         typeof(NetworkStatus).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0];
 
+    private const int MaxAskers = 8;
+    private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(1);
+
+    /// <summary>Only an asker that has gone itself takes this long.</summary>
+    private static readonly TimeSpan GoodbyeLimit = TimeSpan.FromMilliseconds(500);
+
     private readonly HyperTokenPeer _peer;
-    private readonly string _name;
     private readonly SemaphoreSlim _turn = new(1);
     private readonly MissingPeers _missing = new();
     private readonly Lock _missingLock = new();
     private readonly PeerClock _clock = new();
+    private volatile PeerId[] _askers = [];
     private IActorRef _actor = ActorRefs.Nobody;
     private (NetworkView View, long At)? _latest;
 
-    private NetworkStatus(HyperTokenPeer peer, string name) => (_peer, _name) = (peer, name);
+    private NetworkStatus(HyperTokenPeer peer, string name) => (_peer, Name) = (peer, name);
+
+    /// <summary>The name of this process.</summary>
+    internal string Name { get; }
 
     /// <summary>How long a question waits for the count of the peers that it has reached.</summary>
     internal TimeSpan CountLimit { get; set; } = TimeSpan.FromSeconds(3);
@@ -78,6 +86,21 @@ public sealed class NetworkStatus
         }
     }
 
+    /// <summary>Notes a peer that now knows this one by its name. Only the actor calls it.</summary>
+    internal void OnAsked(PeerId asker) => _askers = [asker, .. _askers.Where(other => other != asker).Take(MaxAskers - 1)];
+
+    /// <summary>Tells those who have asked that this peer leaves in order. Only its neighbours would hear that otherwise.</summary>
+    internal async Task SayGoodbyeAsync() =>
+        await Task.WhenAll(_askers.Select(Task (asker) => _peer.SendAsync(asker, StatusQuestion.MessageType, NodeStatus.Goodbye)))
+            .WaitAsync(GoodbyeLimit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    /// <inheritdoc cref="MissingPeers.Vanished"/>
+    internal MissingPeer[] Vanished()
+    {
+        lock (_missingLock)
+            return [.. _missing.Vanished(_clock.Now)];
+    }
+
     private async Task<NetworkView> AskAllAsync()
     {
         var report = await _peer.InspectAsync().ConfigureAwait(false);
@@ -97,7 +120,7 @@ public sealed class NetworkStatus
                 await arrived.WaitAsync(AnswerLimit - Stopwatch.GetElapsedTime(counted) is { Ticks: > 0 } rest ? rest : TimeSpan.Zero).ConfigureAwait(false);
 
             var isSample = question.Share < 1;
-            var missing = isSample ? [] : FindMissing(answers, report);
+            var (missing, left) = isSample ? ([], []) : FindMissing(answers, report);
             var whyAlone = reach.Reached == 0 ? _peer.WhyAlone ?? _peer.Obstacle : null;
             var self = NodeView.Of(_peer.Id, await DescribeAsync().ConfigureAwait(false), answerMs: 0);
             return new NetworkView(
@@ -105,6 +128,7 @@ public sealed class NetworkStatus
                 [self, .. nodes.OrderBy(node => node.Name, StringComparer.Ordinal).ThenBy(node => node.Id, StringComparer.Ordinal)], missing)
             {
                 WhyAlone = whyAlone,
+                Left = left,
             };
         }
         finally
@@ -123,13 +147,16 @@ public sealed class NetworkStatus
         }
     }
 
-    private MissingNode[] FindMissing(IReadOnlyDictionary<PeerId, NodeStatus> answers, PeerReport report)
+    private (MissingNode[] Missing, MissingNode[] Left) FindMissing(ConcurrentDictionary<PeerId, NodeStatus> answers, PeerReport report)
     {
         lock (_missingLock)
         {
-            var missing = _missing.Find(answers, report.Links, _clock.Now);
-            return [.. missing.Select(gone => new MissingNode(gone.Id.ToString(), gone.Name, Math.Round(gone.Silence.TotalSeconds, 1)))];
+            return (
+                [.. _missing.Find(answers, report.Links, _clock.Now).Select(ViewOf)],
+                [.. _missing.Departed(_clock.Now).Where(gone => !answers.ContainsKey(gone.Id)).Select(ViewOf)]);
         }
+
+        static MissingNode ViewOf(MissingPeer gone) => new(gone.Id.ToString(), gone.Name, Math.Round(gone.Silence.TotalSeconds, 1));
     }
 
     private void Note(IPeerEvent happened)
@@ -150,6 +177,9 @@ public sealed class NetworkStatus
                 case NeighbourLeft left:
                     _missing.Left(left.Contact, _clock.Now);
                     break;
+                case MessageReceived goodbye:
+                    _missing.Left(goodbye.Body.Origin, _clock.Now);
+                    break;
             }
         }
     }
@@ -161,7 +191,7 @@ public sealed class NetworkStatus
         var topics = listeners.Where(each => each.Registration.Kind != RegistrationKind.Actor)
             .AggregateBy(each => each.Registration.Name, 0, (sum, each) => sum + each.Count).OrderByDescending(topic => topic.Value).ToArray();
         var counters = report.Counters;
-        return new NodeStatus(_name, Version, report.Role is { } role ? Words.Of(role.Snapshot.Role) : Words.Of(report.Self.Mode))
+        return new NodeStatus(Name, Version, report.Role is { } role ? Words.Of(role.Snapshot.Role) : Words.Of(report.Self.Mode))
         {
             IsRelay = _peer.CountClients is not null,
             Uptime = report.Uptime,
@@ -182,6 +212,8 @@ public sealed class NetworkStatus
             SubscriptionCount = report.Log.Subscriptions.Count,
             Topics = [.. topics.Take(NodeStatus.MaxTopics)],
             TopicCount = topics.Length,
+            Troubles = [.. new HostState(_peer, report).Troubles()],
+            Secrets = [.. _peer.Memory.Authentication?.Admission.Secret?.Fingerprints ?? []],
         };
     }
 }

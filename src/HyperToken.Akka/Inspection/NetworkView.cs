@@ -10,11 +10,15 @@ namespace HyperToken.Inspection;
 /// <param name="IsWhole">Whether the question was passed on everywhere, nobody is missing, and this peer is not looking for its network.</param>
 /// <param name="IsSample">Whether only some peers were asked to answer, because the network is large.</param>
 /// <param name="Nodes">The answers, this peer's own first. Peers without a <see cref="NetworkStatus"/> do not answer.</param>
-/// <param name="Missing">Peers that answered or were lost as neighbours within the last ten minutes, and do not answer now: they were stopped, have crashed or are cut off. Without those that another has replaced. Empty in a sample.</param>
+/// <param name="Missing">Peers that answered or were lost as neighbours within the last ten minutes, and do not answer now: they have crashed or are cut off. Without those that have left in order, or that another has replaced. Empty in a sample.</param>
 public sealed record NetworkView(string Id, long Peers, bool IsWhole, bool IsSample, IReadOnlyList<NodeView> Nodes, IReadOnlyList<MissingNode> Missing)
 {
     /// <summary>Why this peer is not in the network that it should join; null if it is, or was given none.</summary>
     public string? WhyAlone { get; init; }
+
+    /// <summary>Peers that have left in order within the last ten minutes, and were not replaced.</summary>
+    [JsonInclude]
+    internal IReadOnlyList<MissingNode> Left { get; init; } = [];
 }
 
 /// <summary>A peer that does not answer any more.</summary>
@@ -86,6 +90,14 @@ public sealed record NodeView(
     [JsonInclude]
     internal int TopicCount { get; init; }
 
+    /// <summary>What its operator should mend, and how.</summary>
+    [JsonInclude]
+    internal IReadOnlyList<string> Troubles { get; init; } = [];
+
+    /// <summary>The fingerprints of its network secrets, the one in use first.</summary>
+    [JsonInclude]
+    internal IReadOnlyList<string> Secrets { get; init; } = [];
+
     internal static NodeView Of(PeerId id, NodeStatus status, double answerMs) => new(
         id.ToString(), status.Name, status.Version, status.Role, status.IsRelay, Math.Round(status.Uptime.TotalMilliseconds), status.Clients,
         status.Links, status.Contacts, status.EstimatedPeers, status.Published, status.Delivered, status.Payloads, status.Repaired, status.Dropped,
@@ -96,5 +108,7 @@ public sealed record NodeView(
         Encryption = status.Encryption.ToDictionary(),
         Topics = status.Topics.ToDictionary(),
         TopicCount = status.TopicCount,
+        Troubles = status.Troubles,
+        Secrets = status.Secrets,
     };
 }

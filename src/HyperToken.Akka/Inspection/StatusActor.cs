@@ -18,7 +18,7 @@ internal sealed class StatusActor : UntypedActor
 
     /// <param name="peer">The peer.</param>
     /// <param name="describe">Says how the peer is.</param>
-    /// <param name="note">Is called when neighbours come and go.</param>
+    /// <param name="note">Is called when neighbours come and go, and with the goodbyes of other peers.</param>
     public StatusActor(HyperTokenPeer peer, Func<Task<NodeStatus>> describe, Action<IPeerEvent> note) => (_peer, _describe, _note) = (peer, describe, note);
 
     protected override void PreStart() => Context.Watch(_peer.Actor);
@@ -44,6 +44,9 @@ internal sealed class StatusActor : UntypedActor
             case MembershipChanged or LinkBroken or NeighbourLeft:
                 _note((IPeerEvent)message);
                 break;
+            case MessageReceived { Body: { Target: not null } body } heard when NodeStatus.IsGoodbye(body):
+                _note(heard);
+                break;
             case Answered:
                 _answering--;
                 break;
@@ -68,6 +71,7 @@ internal sealed class StatusActor : UntypedActor
     private void Begin(StatusQuestion question, PeerId from, int hops)
     {
         _answering++;
+        _peer.Status?.OnAsked(from);
         AnswerAsync(question, from, hops).PipeTo(Self, success: static () => Answered.Instance, failure: cause =>
         {
             _log.Debug("Peer {0} could not tell {1} its status: {2}", _peer.Id.ShortId, from.ShortId, cause.Message);

@@ -27,6 +27,8 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
 
     public TlsHandshake Tls { get; } = new(keys, settings.Link);
 
+    public Admission Admission { get; } = new(settings);
+
     /// <summary>Proves this peer's id to the other side, and checks the other side's proof. If that fails, it closes the stream.</summary>
     /// <param name="channel">The stream.</param>
     /// <param name="isDialler">Whether this side has dialled.</param>
@@ -39,7 +41,7 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
     {
         var nonce = RandomNumberGenerator.GetBytes(LinkHandshake.NonceBytes);
         TlsOffer.Write(nonce, WishFor(channel));
-        var handshake = new LinkHandshake(keys, isDialler, nonce, expected) { Secret = settings.NetworkSecret };
+        var handshake = new LinkHandshake(keys, isDialler, nonce, expected) { Secret = Admission.Secret };
         try
         {
             await ExchangeAsync(handshake, channel, limit).ConfigureAwait(false);
@@ -81,7 +83,7 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
         _sent.Add(handshake.Challenge);
         await WriteAsync(channel.Output, handshake.Challenge, limit).ConfigureAwait(false);
         var proof = await ReceiveAsync(handshake, channel, limit).ConfigureAwait(false);
-        if (settings.AllowedPeers.Count > 0 && !settings.AllowedPeers.Contains(handshake.Remote))
+        if (!Admission.Allows(handshake.Remote))
             throw new DialException($"{channel.RemoteName} is peer {handshake.Remote}, which hypertoken.allowed-peers does not name.");
 
         // This binds the proofs to the connection. Otherwise somebody between two peers could pass them on from one connection to the other.
@@ -99,15 +101,19 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
 
         await WriteAsync(channel.Output, proof, limit).ConfigureAwait(false);
         await ReceiveAsync(handshake, channel, limit).ConfigureAwait(false);
+        if (!Admission.TryAdmit(channel, handshake))
+            throw Failure(channel, HandshakeError.OtherNetwork, isTwin: false);
     }
 
     /// <summary>Reads and checks the other side's next frame, and returns the reply.</summary>
     private async Task<ReadOnlyMemory<byte>> ReceiveAsync(LinkHandshake handshake, IByteChannel channel, CancellationToken limit)
     {
         var frame = await ReadAsync(channel, limit).ConfigureAwait(false);
-        return handshake.Receive(frame, out var reply) is var error and not HandshakeError.None
-            ? throw Failure(channel, error, isTwin: error == HandshakeError.Self && !_sent.Contains(frame))
-            : reply;
+        var error = handshake.Receive(frame, out var reply);
+        if (error == HandshakeError.OtherNetwork)
+            Admission.OnOtherSecret(channel.RemoteName);
+
+        return error == HandshakeError.None ? reply : throw Failure(channel, error, isTwin: error == HandshakeError.Self && !_sent.Contains(frame));
     }
 
     private static async Task WriteAsync(PipeWriter output, ReadOnlyMemory<byte> frame, CancellationToken limit)
@@ -162,7 +168,7 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
 
     private string Describe(HandshakeError error) => error switch
     {
-        HandshakeError.OtherNetwork when settings.NetworkSecret is null => "it belongs to a network with a secret, and this peer has none (hypertoken.network-secret).",
+        HandshakeError.OtherNetwork when Admission.Secret is null => "it belongs to a network with a secret, and this peer has none (hypertoken.network-secret).",
         HandshakeError.OtherNetwork => "it and this peer do not have the same secret. Compare hypertoken.network-secret (--secret-file) of both.",
         HandshakeError.Version => "it speaks no version of the protocol that this peer speaks.",
         HandshakeError.Self => "it is this peer itself.",

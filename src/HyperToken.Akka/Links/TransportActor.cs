@@ -98,6 +98,9 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
             case HangUp hangUp:
                 SayGoodbye(hangUp.Channel);
                 break;
+            case Revoke revoke:
+                _streams.FirstOrDefault(stream => stream.Uses(revoke.Channel))?.Close(LinkCloseReason.Excess);
+                break;
             case Introduce introduce:
                 _ = _connector.ConnectAsync(introduce.Address, Sender);
                 break;
@@ -321,6 +324,9 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
 
     /// <summary>Say goodbye over this connection and close it, because its server is about to stop.</summary>
     internal sealed record HangUp(IByteChannel Channel) : INoSerializationVerificationNeeded;
+
+    /// <summary>Close this connection in order, because its handshake no longer counts. A peer that is still welcome can dial again.</summary>
+    internal sealed record Revoke(IByteChannel Channel) : INoSerializationVerificationNeeded;
 
     /// <summary>Neither direction of a link runs any more.</summary>
     internal sealed record LinkEnded(StreamLink Link) : IDeadLetterSuppression, INoSerializationVerificationNeeded;

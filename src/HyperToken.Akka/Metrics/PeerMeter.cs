@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics.Metrics;
+using HyperToken.Inspection;
 using HyperToken.Peers;
 
 namespace HyperToken.Metrics;
@@ -17,6 +18,9 @@ internal static class PeerMeter
 
         foreach (var instrument in ReportInstrument.All)
             Create(instrument, Reports);
+
+        foreach (var instrument in HostInstrument.All)
+            Create(instrument, Hosts);
     }
 
     /// <summary>Measures a peer from now on.</summary>
@@ -51,10 +55,12 @@ internal static class PeerMeter
             select measure(reading, one.Peer);
     }
 
-    /// <summary>Returns one report for each peer, even if somebody measures it twice.</summary>
-    private static IEnumerable<(string Peer, PeerReport Report)> Reports() =>
+    private static IEnumerable<(string Peer, PeerReport Report)> Reports() => Hosts().Select(each => (each.Peer, each.Host.Report));
+
+    /// <summary>Returns one state for each peer, even if somebody measures it twice.</summary>
+    private static IEnumerable<(string Peer, HostState Host)> Hosts() =>
         from peer in _peers.DistinctBy(peer => peer.Peer)
         let report = peer.LastReport()
         where report is not null
-        select (peer.Name, report);
+        select (peer.Name, new HostState(peer.Peer, report));
 }

@@ -118,7 +118,7 @@ internal sealed partial class PeerActor : UntypedActor, IWithTimers, IPeerOutput
                 _publisher.SendAtOnce(_now);
                 _transport.Forward(message);
                 break;
-            case TransportActor.InboundChannel or TransportActor.MoveLink or TransportActor.Introduce:
+            case TransportActor.InboundChannel or TransportActor.MoveLink or TransportActor.Introduce or TransportActor.Revoke:
                 _transport.Forward(message);
                 break;
             case Tick:

@@ -43,6 +43,9 @@ public sealed class SeedKeeper : IAsyncDisposable
     private static readonly TimeSpan CheckAtLeastEvery = TimeSpan.FromMinutes(10);
     private readonly HyperTokenPeer _peer;
     private readonly ILoggingAdapter _log;
+
+    /// <summary>For the lines that repeat an event.</summary>
+    private readonly ILoggingAdapter _eventLog;
     private readonly SeedAddresses _addresses;
     private readonly SavedContacts? _saved;
     private readonly Action<ISeedEvent>? _report;
@@ -70,6 +73,7 @@ public sealed class SeedKeeper : IAsyncDisposable
     {
         _peer = peer;
         _log = Logging.GetLogger(peer.Extension.System, typeof(SeedKeeper));
+        _eventLog = options.OnlyReports ? NoLogger.Instance : _log;
         _addresses = new SeedAddresses(options.Sources);
         _saved = saved;
         _report = options.Report;
@@ -279,7 +283,7 @@ public sealed class SeedKeeper : IAsyncDisposable
         _hasJoined = true;
         NoteInNetwork();
         _warned.Clear();
-        _log.Info("Peer {Peer} has joined its network through {Address}; peers found: {Contacts}", _peer.Id.ShortId, address, joined.Contacts);
+        _eventLog.Info("Peer {Peer} has joined its network through {Address}; peers found: {Contacts}", _peer.Id.ShortId, address, joined.Contacts);
         _report?.Invoke(new SeedJoined(address, joined.Contacts));
         _tried.TrySetResult(joined);
         return true;
@@ -356,7 +360,9 @@ public sealed class SeedKeeper : IAsyncDisposable
         }
         catch (SeedException failure)
         {
-            WarnOnce(failure.Message);
+            if (_eventLog is not NoLogger)
+                WarnOnce(failure.Message);
+
             ReportFailure(failure.Message, SavedContacts.SaveEvery);
         }
     }
@@ -366,9 +372,9 @@ public sealed class SeedKeeper : IAsyncDisposable
     {
         _lastFailure = message;
         if (_warned.Count < MaxAddresses && _warned.Add(message))
-            _log.Warning("Peer {Peer} cannot use a bootstrap peer: {Cause}", _peer.Id.ShortId, message);
+            _eventLog.Warning("Peer {Peer} cannot use a bootstrap peer: {Cause}", _peer.Id.ShortId, message);
         else
-            _log.Debug("Peer {Peer} still cannot use a bootstrap peer: {Cause}", _peer.Id.ShortId, message);
+            _eventLog.Debug("Peer {Peer} still cannot use a bootstrap peer: {Cause}", _peer.Id.ShortId, message);
 
         ReportFailure(message, retryAfter);
     }

@@ -11,7 +11,7 @@ namespace HyperToken.Storage;
 /// time. Changes wait meanwhile for the next batch, and of each key only the latest state. So no more waits than the peers keep, and some
 /// removals.
 /// </summary>
-internal sealed class ClaimFileActor(IClaimDatabase database, string path) : UntypedActor, IWithTimers
+internal sealed class ClaimFileActor(IClaimDatabase database, string path, ClaimFileState state) : UntypedActor, IWithTimers
 {
     /// <summary>The maximum number of keys in a batch.</summary>
     public const int MaxBatch = 1000;
@@ -27,13 +27,12 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path) : Unt
     private readonly Dictionary<(PeerId Peer, PeerId Key), StoredKey> _waiting = [];
     private readonly Queue<(PeerId Peer, IActorRef Asker)> _readers = [];
     private Job? _job;
-    private string? _failure;
     private bool _leavesOutRemovals;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(IClaimDatabase database, string path) =>
-        Akka.Actor.Props.Create<ClaimFileActor>(database, path).WithDeploy(Deploy.Local).WithDispatcher(HyperTokenSettings.Dispatcher);
+    public static Props Props(IClaimDatabase database, string path, ClaimFileState state) =>
+        Akka.Actor.Props.Create<ClaimFileActor>(database, path, state).WithDeploy(Deploy.Local).WithDispatcher(HyperTokenSettings.Dispatcher);
 
     protected override void OnReceive(object message)
     {
@@ -138,9 +137,9 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path) : Unt
 
     private void Finish(Done done)
     {
-        if (_failure is not null && done.Job.Keys.Length > 0)
+        if (state.Failure is not null && done.Job.Keys.Length > 0)
         {
-            _failure = null;
+            state.Failure = null;
             _log.Info("Claims can be written to {0} again", path);
         }
 
@@ -154,14 +153,15 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path) : Unt
     private void Fail(Failed failed)
     {
         var (job, cause) = failed;
-        if (cause.Message != _failure)
+        if (cause.Message != state.Failure)
             _log.Warning("{0} cannot be used, so new claims are in memory only. It is tried again every {1} s: {2}", path, RetryAfter.TotalSeconds, cause.Message);
 
         foreach (var key in job.Keys)
             _waiting.TryAdd((key.Peer, key.Key), key);
 
         job.Asker.Tell(new Status.Failure(new ClaimFileException($"The file of claims {path} cannot be used: {cause.Message}", cause)));
-        (_job, _failure) = (null, cause.Message);
+        (_job, state.Failure) = (null, cause.Message);
+        state.Failures++;
         Timers.StartSingleTimer(Retry.Instance, Retry.Instance, RetryAfter);
     }
 
@@ -186,4 +186,13 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path) : Unt
     {
         public static readonly Retry Instance = new();
     }
+}
+
+/// <summary>Says whether a file of claims works. Its actor writes it, and any thread may read it.</summary>
+internal sealed class ClaimFileState
+{
+    /// <summary>Why the last job has failed; null if it has not.</summary>
+    public string? Failure { get; set; }
+
+    public long Failures { get; set; }
 }

@@ -13,13 +13,16 @@ internal sealed class ClaimFiles(Func<Props, Task<IActorRef>> start)
     private const string Database = "HyperToken.Sqlite.SqliteClaims, HyperToken.Akka.Sqlite";
 
     private readonly ConcurrentDictionary<string, Lazy<Task<IActorRef>>> _open = new();
+    private readonly ConcurrentDictionary<string, ClaimFileState> _states = new();
+
+    public ClaimFileState StateOf(string path) => _states.GetOrAdd(Path.GetFullPath(path), static _ => new ClaimFileState());
 
     /// <summary>Returns the <see cref="ClaimFileActor"/> of a file, which is created if it does not exist.</summary>
     /// <exception cref="ClaimFileException">The file cannot be used.</exception>
     public async Task<IActorRef> OpenAsync(string path)
     {
         path = Path.GetFullPath(path);
-        var file = _open.GetOrAdd(path, static (it, start) => new(() => Task.Run(() => start(ClaimFileActor.Props(Open(it), it)))), start);
+        var file = _open.GetOrAdd(path, it => new(() => Task.Run(() => start(ClaimFileActor.Props(Open(it), it, StateOf(it))))));
         try
         {
             return await file.Value.ConfigureAwait(false);

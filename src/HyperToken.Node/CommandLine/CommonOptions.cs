@@ -14,7 +14,7 @@ internal static class CommonOptions
     /// <param name="more">What else there is to know about the secret in this verb.</param>
     public static Option<string?> Secret(string more = "") => new("--secret-file")
     {
-        Description = $"File with the network's secret, the same for all its peers; others cannot join{more}",
+        Description = $"File with the network's secret, the same for all its peers; others cannot join{more}. While the secret changes, the file has several lines: the first is used, and all are accepted",
         HelpName = "FILE",
     };
 

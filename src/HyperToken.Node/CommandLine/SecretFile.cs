@@ -1,3 +1,4 @@
+using HyperToken.Configuration;
 using HyperToken.Node.Configuration;
 using HyperToken.Overlay.Handshake;
 using HyperToken.UserInput;
@@ -7,18 +8,27 @@ namespace HyperToken.Node.CommandLine;
 /// <summary>Reads secrets from files. On the command line, other users of the machine could see them.</summary>
 internal static class SecretFile
 {
+    private static readonly string Rule = $"A secret has at least {NetworkSecret.MinLength} printable ASCII characters without spaces.";
+
+    /// <summary>Reads the secrets of a file, one on each line.</summary>
     /// <param name="option">The option that names the file.</param>
     /// <param name="path">The file.</param>
+    /// <param name="most">How many there may be.</param>
     /// <exception cref="UsageException">The file cannot be read, or holds no good secret.</exception>
-    public static string Read(string option, string path)
+    public static string[] Read(string option, string path, int most)
     {
         try
         {
-            var secret = SavedText.Read(path).Trim();
-            if (secret.Length == 0)
+            var text = SavedText.Read(path);
+            var secrets = text.Split(['\r', '\n'], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+            if (secrets.Length == 0)
                 throw new UsageException($"{option} {path} is empty. Make a secret with: openssl rand -hex 32 > {path}");
 
-            return ProblemOf(secret) is { } problem ? throw new UsageException($"{option} {path} is not a good secret: {problem}") : secret;
+            var problem = SavedText.ProblemOf(text) is { } encoding ? $"it {encoding}"
+                : secrets.Length > most ? $"it has more than {(most == 1 ? "one line" : $"{most} lines")}. {Rule}"
+                : secrets is [var only] ? ProblemOf(only)
+                : secrets.Select((secret, index) => ProblemOf(secret) is { } found ? $"in secret {index + 1} of {secrets.Length}, {found}" : null).FirstOrDefault(found => found is not null);
+            return problem is null ? secrets : throw new UsageException($"{option} {path} is not a good secret: {problem}");
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or ArgumentException)
         {
@@ -28,24 +38,16 @@ internal static class SecretFile
 
     /// <summary>Writes the file of <see cref="CommonOptions.Secret"/> as a setting; nothing, if there is no file.</summary>
     /// <exception cref="UsageException">The file cannot be read, or holds no good secret.</exception>
-    public static string ToNetworkSecret(string? path) => ToSetting("hypertoken.network-secret", "--secret-file", path);
+    public static string ToNetworkSecret(string? path) => ToSetting("hypertoken.network-secret", "--secret-file", path, SettingsReader.MaxSecrets);
 
-    /// <summary>Writes a secret from a file as a setting in HOCON; nothing, if there is no file.</summary>
+    /// <summary>Writes the secrets of a file as a setting in HOCON; nothing, if there is no file.</summary>
     /// <exception cref="UsageException">The file cannot be read, or holds no good secret.</exception>
-    public static string ToSetting(string setting, string option, string? path) =>
-        path is null ? "" : $"{setting} = {HoconVariables.Quote(Read(option, path))}\n";
+    public static string ToSetting(string setting, string option, string? path, int most) =>
+        path is null ? "" : $"{setting} = {HoconVariables.Quote(string.Join(' ', Read(option, path, most)))}\n";
 
     /// <summary>Says what is wrong without showing any of the secret; null if nothing is.</summary>
-    private static string? ProblemOf(string secret)
-    {
-        var rule = $"A secret has at least {NetworkSecret.MinLength} printable ASCII characters without spaces.";
-        if (SavedText.ProblemOf(secret) is { } encoding)
-            return $"it {encoding}";
-        if (secret.Contains('\n', StringComparison.Ordinal))
-            return $"it has more than one line. {rule}";
-        if (secret.AsSpan().IndexOfAnyExceptInRange('!', '~') is >= 0 and var at)
-            return $"character {at + 1} is not allowed. {rule}";
-
-        return secret.Length < NetworkSecret.MinLength ? $"it has only {secret.Length} characters. {rule}" : null;
-    }
+    private static string? ProblemOf(string secret) =>
+        secret.AsSpan().IndexOfAnyExceptInRange('!', '~') is >= 0 and var at ? $"character {at + 1} is not allowed. {Rule}"
+        : secret.Length < NetworkSecret.MinLength ? $"it has only {secret.Length} characters. {Rule}"
+        : null;
 }

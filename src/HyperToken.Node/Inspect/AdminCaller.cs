@@ -36,7 +36,7 @@ internal sealed class AdminCaller : IDisposable
     {
         try
         {
-            using var response = await _http.GetAsync(_settings.Question, stop);
+            using var response = await (_settings.IsCommand ? _http.PostAsync(_settings.Question, content: null, stop) : _http.GetAsync(_settings.Question, stop));
             var answer = Read(await response.Content.ReadAsByteArrayAsync(stop));
             if (response.IsSuccessStatusCode && answer is { } good)
                 return good;
@@ -64,6 +64,8 @@ internal sealed class AdminCaller : IDisposable
                 + "Name the address that the process was given with --admin.";
         }
 
+        if (_settings.IsCommand && response.StatusCode == HttpStatusCode.MethodNotAllowed)
+            return $"{_settings.Endpoint} cannot {_settings.Query}: it is an older version, or not a peer or relay of this program. Restart it instead.";
         if (response.StatusCode != HttpStatusCode.Unauthorized)
             return $"{_settings.Endpoint} refuses: {error.TrimEnd('.')}.";
 

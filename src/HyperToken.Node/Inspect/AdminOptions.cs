@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using HyperToken.Configuration;
 using HyperToken.Node.CommandLine;
 using HyperToken.Relay.Admin;
 
@@ -31,9 +32,15 @@ internal sealed class AdminOptions
 
     /// <summary>The checked options; null for no endpoint.</summary>
     /// <exception cref="UsageException">The token cannot be read.</exception>
-    public AdminSettings? Read(ParseResult parsed) => parsed.GetValue(_listen) is { } listen
-        ? AdminSettings.Parse(listen, parsed.GetValue(_tokenFile) is { } path ? SecretFile.Read(_tokenFile.Name, path) : null)
-        : null;
+    public AdminSettings? Read(ParseResult parsed)
+    {
+        if (parsed.GetValue(_listen) is not { } listen)
+            return null;
+
+        return parsed.GetValue(_tokenFile) is { } path && SecretFile.Read(_tokenFile.Name, path, SettingsReader.MaxSecrets) is [var token, .. var others]
+            ? AdminSettings.Parse(listen, token) with { OtherTokens = others }
+            : AdminSettings.Parse(listen);
+    }
 
     private void ValidateAddress(OptionResult result)
     {

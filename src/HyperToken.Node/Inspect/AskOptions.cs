@@ -1,13 +1,17 @@
 using System.CommandLine;
+using HyperToken.Configuration;
 using HyperToken.Node.CommandLine;
 
 namespace HyperToken.Node.Inspect;
 
-/// <summary>The options of the verbs that ask an admin endpoint: <c>inspect</c> and <c>status</c>.</summary>
+/// <summary>The options of the verbs that ask an admin endpoint: <c>inspect</c>, <c>status</c> and <c>reload</c>.</summary>
 internal sealed class AskOptions
 {
     /// <summary>The environment variable with the token. Unlike a command line, other users of the machine cannot see it.</summary>
     public const string TokenVariable = "HYPERTOKEN_ADMIN_TOKEN";
+
+    /// <summary>The variable for <c>--admin-token-file</c>. Commands that run in the container of a peer or relay see it.</summary>
+    private const string TokenFileVariable = "HYPERTOKEN_ADMIN_TOKEN_FILE";
 
     private const int MaxWatchSeconds = 86_400;
     private readonly Option<bool> _json = new("--json") { Description = "Write the answer as one line of JSON to standard output, and nothing else" };
@@ -23,9 +27,23 @@ internal sealed class AskOptions
     /// <summary>Adds the options to a verb.</summary>
     public void AddTo(Command command)
     {
-        foreach (var option in (Option[])[_json, _watch, _token])
-            command.Options.Add(option);
+        AddWithoutWatchTo(command);
+        command.Options.Add(_watch);
     }
+
+    public void AddWithoutWatchTo(Command command)
+    {
+        command.Options.Add(_json);
+        command.Options.Add(_token);
+    }
+
+    /// <summary>The argument that names the admin endpoint, for verbs that take no other.</summary>
+    public static Argument<string> Url() => new("URL")
+    {
+        Description = "The address that a peer or relay was given with --admin",
+        Arity = ArgumentArity.ZeroOrOne,
+        DefaultValueFactory = static _ => InspectSettings.DefaultUrl,
+    };
 
     /// <summary>The checked options.</summary>
     /// <exception cref="UsageException">The URL or the token cannot be right.</exception>
@@ -41,7 +59,7 @@ internal sealed class AskOptions
     {
         var token = given ?? Environment.GetEnvironmentVariable(TokenVariable);
         if (string.IsNullOrEmpty(token))
-            return null;
+            return Environment.GetEnvironmentVariable(TokenFileVariable) is { Length: > 0 } path && File.Exists(path) ? SecretFile.Read(TokenFileVariable, path, SettingsReader.MaxSecrets)[0] : null;
 
         return token.All(character => character is > ' ' and <= '~')
             ? token

@@ -20,6 +20,9 @@ internal sealed record InspectSettings
     /// <summary>The query's argument; null for none.</summary>
     public string? Argument { get; init; }
 
+    /// <summary>Whether the request changes the process.</summary>
+    public bool IsCommand { get; init; }
+
     /// <summary>The token to send; null for none.</summary>
     public string? Token { get; init; }
 

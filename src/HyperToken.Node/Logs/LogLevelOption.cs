@@ -1,5 +1,7 @@
 using System.CommandLine;
+using Akka.Actor;
 using Akka.Configuration;
+using Akka.Event;
 using HyperToken.Configuration;
 
 namespace HyperToken.Node.Logs;
@@ -7,8 +9,10 @@ namespace HyperToken.Node.Logs;
 /// <summary>The option <c>--log-level</c>, which decides what the actor system writes to standard error.</summary>
 internal sealed class LogLevelOption
 {
-    private const string Setting = "akka.loglevel";
+    public const string Setting = "akka.loglevel";
+
     private static readonly string[] Levels = ["debug", "info", "warning", "error", "off"];
+    private static readonly Type[] EventTypes = [typeof(Debug), typeof(Info), typeof(Warning), typeof(Error)];
     private readonly string _default;
     private readonly Option<string?> _option;
 
@@ -31,16 +35,31 @@ internal sealed class LogLevelOption
     /// <summary>Adds the option to a verb.</summary>
     public void AddTo(Command command) => command.Options.Add(_option);
 
-    /// <summary>Turns logging on: the command line decides, then the configuration file, then the verb's default.</summary>
+    /// <summary>The command line decides, then the configuration file, then the verb's default.</summary>
     /// <exception cref="HyperTokenConfigurationException">The file names a level that does not exist.</exception>
-    public Config Apply(ParseResult parsed, Config config)
+    public string Read(ParseResult parsed, Config config)
     {
         var level = parsed.GetValue(_option) ?? config.GetString(Setting) ?? _default;
-        if (!IsLevel(level))
-            throw new HyperTokenConfigurationException(Setting, $"'{level}'", string.Join(", ", Levels.Reverse()).ToUpperInvariant());
+        return IsLevel(level) ? level.ToLowerInvariant() : throw new HyperTokenConfigurationException(Setting, $"'{level}'", string.Join(", ", Levels.Reverse()).ToUpperInvariant());
+    }
 
-        // Akka.NET has two levels: the first is for those who log, the second for a logger that is no actor, such as ours.
-        return ConfigurationFactory.ParseString($"akka {{ loglevel = {level}, stdout-loglevel = {level} }}").WithFallback(config);
+    /// <summary>Turns logging on.</summary>
+    /// <inheritdoc cref="Read" path="/exception"/>
+    public Config Apply(ParseResult parsed, Config config) => Apply(Read(parsed, config), config, mayChange: false);
+
+    /// <summary>
+    /// Akka.NET has two levels: the first is for those who log, the second for a logger that is no actor, such as ours. Those who log
+    /// read theirs only once, so they have to say everything if the level may change.
+    /// </summary>
+    public static Config Apply(string level, Config config, bool mayChange) =>
+        ConfigurationFactory.ParseString($"akka {{ loglevel = {(mayChange ? "debug" : level)}, stdout-loglevel = {level} }}").WithFallback(config);
+
+    /// <summary>Changes the level of a running actor system.</summary>
+    public static void Change(ActorSystem system, string level)
+    {
+        var (logger, lowest) = (system.Settings.StdoutLogger, Array.IndexOf(Levels, level));
+        foreach (var (index, type) in EventTypes.Index())
+            _ = index >= lowest ? system.EventStream.Subscribe(logger, type) : system.EventStream.Unsubscribe(logger, type);
     }
 
     private static bool IsLevel(string? text) => Levels.Contains(text, StringComparer.OrdinalIgnoreCase);

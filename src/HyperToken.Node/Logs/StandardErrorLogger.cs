@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Akka.Event;
 using HyperToken.Node.Reporting;
 
@@ -11,9 +12,17 @@ public sealed class StandardErrorLogger : MinimalLogger
 {
     private static readonly string[] SourceRoots = ["/user/hypertoken/", "/user/", "/system/"];
 
+    /// <summary>Takes the log in place of standard error, with <c>--log-json</c>. It is static because the actor system logs while it is created.</summary>
+    internal static EventWriter? Events { get; set; }
+
     /// <inheritdoc />
-    protected override void Log(object message) =>
-        Console.Error.WriteLine(message is LogEvent logged ? Format(logged) : OnOneLine($"{message}"));
+    protected override void Log(object message)
+    {
+        if (Events is { } events && message is LogEvent entry)
+            events.Report(new LogLineEvent(LevelOf(entry).ToLowerInvariant(), ShortSource(entry.LogSource), MessageOf(entry), entry.Cause?.ToString()));
+        else
+            Console.Error.WriteLine(message is LogEvent logged ? Format(logged) : OnOneLine($"{message}"));
+    }
 
     /// <summary>The line that takes the place of lines that the log has lost.</summary>
     internal static string FormatGap(string gap) => Format(new Warning("log", typeof(StandardErrorLogger), gap));
@@ -21,16 +30,17 @@ public sealed class StandardErrorLogger : MinimalLogger
     /// <summary>The line for one event.</summary>
     internal static string Format(LogEvent logged)
     {
-        var level = logged.LogLevel() switch
-        {
-            LogLevel.DebugLevel => "DEBUG",
-            LogLevel.InfoLevel => "INFO",
-            LogLevel.WarningLevel => "WARNING",
-            _ => "ERROR",
-        };
         var cause = logged.Cause is null ? "" : $" | {logged.Cause}";
-        return OnOneLine($"{Timestamp.Of(logged.Timestamp)} {level} {ShortSource(logged.LogSource)}: {MessageOf(logged)}{cause}");
+        return OnOneLine($"{Timestamp.Of(logged.Timestamp)} {LevelOf(logged)} {ShortSource(logged.LogSource)}: {MessageOf(logged)}{cause}");
     }
+
+    private static string LevelOf(LogEvent logged) => logged.LogLevel() switch
+    {
+        LogLevel.DebugLevel => "DEBUG",
+        LogLevel.InfoLevel => "INFO",
+        LogLevel.WarningLevel => "WARNING",
+        _ => "ERROR",
+    };
 
     /// <summary>The message as text. An argument that cannot be written must not crash the actor that logs it.</summary>
     private static string MessageOf(LogEvent logged)
@@ -65,4 +75,11 @@ public sealed class StandardErrorLogger : MinimalLogger
     /// <summary>Joins the lines of a stack trace, and shows other control characters as dots.</summary>
     private static string OnOneLine(string text) =>
         Printable.Of(string.Join(" | ", text.Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)));
+}
+
+/// <summary>A line of the log, among the other events.</summary>
+internal sealed record LogLineEvent(
+    string Level, string Source, string Message, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Exception) : ProgramEvent("log")
+{
+    public override IEnumerable<string> ToLines() => [$"{Level} {Source}: {Message}"];
 }

@@ -52,6 +52,7 @@ internal sealed class NetworkOptions
     private readonly Option<string?> _secret = CommonOptions.Secret(". Without it, anybody who reaches this peer can");
     private readonly Option<string?> _config = CommonOptions.Config();
     private readonly Option<bool> _json = CommonOptions.Json();
+    private readonly Option<bool> _logJson = new("--log-json") { Description = "Like --json, and the log goes there too, as events named log, instead of to standard error" };
     private readonly LogLevelOption _logLevel;
     private readonly AdminOptions _admin = new();
     private readonly PbmOption _pbm = new();
@@ -71,7 +72,7 @@ internal sealed class NetworkOptions
     {
         command.Options.Add(_listen);
         _join.AddTo(command);
-        foreach (var option in (Option[])[_advertise, _key, _claims, _messageLog, _name, _secret, .. particular, _config, _json])
+        foreach (var option in (Option[])[_advertise, _key, _claims, _messageLog, _name, _secret, .. particular, _config, _json, _logJson])
             command.Options.Add(option);
 
         _logLevel.AddTo(command);
@@ -106,7 +107,15 @@ internal sealed class NetworkOptions
 
     public string? ConfigPath(ParseResult parsed) => parsed.GetValue(_config);
 
-    public bool IsJson(ParseResult parsed) => parsed.GetValue(_json);
+    /// <summary>Takes standard output for the events, and with <c>--log-json</c> for the log.</summary>
+    public EventWriter OpenOutput(ParseResult parsed)
+    {
+        var output = EventWriter.QueueStandardOutput(parsed.GetValue(_json) || parsed.GetValue(_logJson));
+        if (parsed.GetValue(_logJson))
+            StandardErrorLogger.Events = output;
+
+        return output;
+    }
 
     /// <summary>Puts the settings of these options before those of a configuration.</summary>
     /// <exception cref="UsageException">The file of the secret cannot be read.</exception>
@@ -117,22 +126,25 @@ internal sealed class NetworkOptions
 
     /// <summary>The checked options.</summary>
     /// <param name="parsed">The command line.</param>
-    /// <param name="config">The configuration without logging.</param>
-    public PeerSettings Read(ParseResult parsed, Config config)
+    /// <param name="compose">Reads the configuration without logging from its files, and checks it.</param>
+    public PeerSettings Read(ParseResult parsed, Func<Config> compose)
     {
-        var pbm = _pbm.Read(parsed);
+        var config = compose();
+        var (pbm, admin, level) = (_pbm.Read(parsed), _admin.Read(parsed), _logLevel.Read(parsed, config));
         return new PeerSettings
         {
             Listen = EndpointOption.TryParse(parsed.GetValue(_listen))!,
-            Seeds = _join.Read(parsed),
+            Seeds = _join.Read(parsed) with { OnlyReports = parsed.GetValue(_logJson) },
             Advertise = ReadAdvertised(parsed),
             KeyPath = parsed.GetValue(_key),
             Name = parsed.GetValue(_name) ?? Environment.MachineName,
-            Admin = _admin.Read(parsed),
+            Admin = admin,
             Pbm = pbm,
             IsInCluster = _cluster.IsGiven(parsed),
             SystemName = _cluster.SystemName(parsed),
-            Config = _logLevel.Apply(parsed, PbmHost.Configure(pbm, config)),
+            Config = LogLevelOption.Apply(level, PbmHost.Configure(pbm, config), mayChange: admin is not null),
+            LogLevel = level,
+            ReadAgain = () => Read(parsed, compose),
         };
     }
 

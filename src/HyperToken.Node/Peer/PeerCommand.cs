@@ -1,10 +1,10 @@
 using System.CommandLine;
 using System.CommandLine.Help;
+using Akka.Configuration;
 using HyperToken.Configuration;
 using HyperToken.Node.CommandLine;
 using HyperToken.Node.MessageLog;
 using HyperToken.Node.Peer.FileTransfer;
-using HyperToken.Node.Reporting;
 using HyperToken.Node.Up;
 using HyperToken.Relay.Overlay;
 
@@ -41,17 +41,20 @@ internal sealed class PeerCommand
 
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellation)
     {
-        var config = _network.Configure(
-            parsed, UpSettings.Compose(_network.ConfigPath(parsed), parsed.GetValue(_strategy), links: null, k: null, alpha: null, ttl: null));
-
-        // Refuses wrong settings before anything runs.
-        var maxBytes = HyperTokenSettings.Create(config).Peer.Broadcast.MaxPayloadBytes;
-        OverlayListenerSettings.Create(config);
-        var settings = _network.Read(parsed, config);
-        var files = _files.ReadFiles(parsed, maxBytes);
+        var settings = _network.Read(parsed, () => Compose(parsed));
+        var files = _files.ReadFiles(parsed, HyperTokenSettings.Create(settings.Config).Peer.Broadcast.MaxPayloadBytes);
         var folder = _files.OpenFolder(parsed);
         using var signals = StopSignals.OrClosedOutput(cancellation);
-        using var output = EventWriter.QueueStandardOutput(_network.IsJson(parsed));
+        using var output = _network.OpenOutput(parsed);
         return await new PeerRun(settings, parsed.GetValue(_leaf), files, folder, _subscription.Read(parsed), output).RunAsync(signals.Token);
+    }
+
+    /// <summary>Reads the configuration, and refuses wrong settings before anything runs with them.</summary>
+    private Config Compose(ParseResult parsed)
+    {
+        var config = _network.Configure(
+            parsed, UpSettings.Compose(_network.ConfigPath(parsed), parsed.GetValue(_strategy), links: null, k: null, alpha: null, ttl: null));
+        OverlayListenerSettings.Create(config);
+        return config;
     }
 }

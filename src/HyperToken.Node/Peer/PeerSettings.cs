@@ -37,4 +37,10 @@ internal sealed record PeerSettings
 
     /// <summary>The actor system's configuration.</summary>
     public required Config Config { get; init; }
+
+    /// <summary>The lowest level that is logged, in lower case.</summary>
+    public required string LogLevel { get; init; }
+
+    /// <summary>Reads the same options and files again.</summary>
+    public required Func<PeerSettings> ReadAgain { get; init; }
 }

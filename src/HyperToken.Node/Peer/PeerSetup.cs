@@ -6,7 +6,9 @@ using Akka.Event;
 using HyperToken.Clustering;
 using HyperToken.Configuration;
 using HyperToken.Inspection;
+using HyperToken.Node.Reload;
 using HyperToken.Node.Reporting;
+using HyperToken.Node.Scheduling;
 using HyperToken.Overlay.Identity;
 using HyperToken.Relay.Admin;
 using HyperToken.Relay.Overlay;
@@ -32,6 +34,7 @@ internal static class PeerSetup
             system.Log.Warning("This node knows no other, so after a restart it begins a second cluster. Give every node the same --cluster-seed options: this node first, then one or two others.");
 
         var peer = await (settings.IsInCluster ? ClusterPeer.StartPeerAsync(system, options) : system.HyperToken().StartPeerAsync(options));
+        _ = IdleCollector.RunAsync(peer.Stopped);
 
         // The port answers /ready before the peer begins to join.
         if (settings.IsInCluster || settings.Seeds is { Sources.Count: > 0 } or { ContactsPath: not null })
@@ -133,12 +136,14 @@ internal static class PeerSetup
     }
 
     /// <summary>Starts to answer the status questions of other peers, and opens the admin endpoint if there should be one.</summary>
-    public static async Task<AdminServer?> OpenAdminAsync(PeerSettings settings, ActorSystem system, HyperTokenPeer peer, params IReadOnlyList<IInspectionQuery> more)
+    public static async Task<AdminServer?> OpenAdminAsync(PeerSettings settings, HyperTokenPeer peer, Reloader reloader, params IReadOnlyList<IInspectionQuery> more)
     {
         var status = await NetworkStatus.StartAsync(peer, settings.Name);
         try
         {
-            return settings.Admin is { } admin ? await AdminServer.StartAsync(admin, peer, [new NetworkQuery(status), new ClusterQuery(system), .. more]) : null;
+            return settings.Admin is { } admin
+                ? reloader.Admin = await AdminServer.StartAsync(admin, peer, [new NetworkQuery(status), new ClusterQuery(peer.Extension.System), reloader, .. more])
+                : null;
         }
         catch (AdminSettingsException wrong)
         {

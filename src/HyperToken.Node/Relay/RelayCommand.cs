@@ -5,7 +5,6 @@ using Akka.Configuration;
 using HyperToken.Configuration;
 using HyperToken.Node.CommandLine;
 using HyperToken.Node.Peer;
-using HyperToken.Node.Reporting;
 using HyperToken.Node.Up;
 using HyperToken.Relay;
 using HyperToken.Relay.Clients;
@@ -36,7 +35,7 @@ internal sealed class RelayCommand
 
     private readonly Option<string?> _clientToken = new("--client-token-file")
     {
-        Description = "File with a token that clients must bring, as in ws://127.0.0.1:3000?token=…. Without it, anybody who reaches the relay can connect",
+        Description = "File with a token that clients must bring, as in ws://127.0.0.1:3000?token=…, or several, one on each line. Without it, anybody who reaches the relay can connect",
         HelpName = "FILE",
     };
 
@@ -73,21 +72,26 @@ internal sealed class RelayCommand
 
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellation)
     {
+        var peer = _network.Read(parsed, () => Compose(parsed));
+        var certificate = parsed.GetValue(_certificate) is { } path ? new ServerCertificate(path, parsed.GetValue(_certificateKey)) : null;
+        var settings = new RelayRunSettings(peer, ClientSettings.Create(peer.Config), certificate);
+        using var signals = StopSignals.OrClosedOutput(cancellation);
+        using var output = _network.OpenOutput(parsed);
+        return await new RelayRun(settings, output).RunAsync(signals.Token);
+    }
+
+    /// <summary>Reads the configuration, and refuses wrong settings before anything runs with them.</summary>
+    private Config Compose(ParseResult parsed)
+    {
         var others = _network.Configure(parsed, UpSettings.Compose(_network.ConfigPath(parsed), strategy: null, links: null, k: null, alpha: null, ttl: null))
             .WithFallback(Defaults);
         var ofClients = RateLimit(parsed.GetValue(_rateLimit), others)
-            + SecretFile.ToSetting("hypertoken.relay.client-token", _clientToken.Name, parsed.GetValue(_clientToken))
-            + SecretFile.ToSetting("hypertoken.relay.ice.turn-secret", _turnSecret.Name, parsed.GetValue(_turnSecret));
+            + SecretFile.ToSetting("hypertoken.relay.client-token", _clientToken.Name, parsed.GetValue(_clientToken), SettingsReader.MaxSecrets)
+            + SecretFile.ToSetting("hypertoken.relay.ice.turn-secret", _turnSecret.Name, parsed.GetValue(_turnSecret), most: 1);
         var config = ConfigurationFactory.ParseString(ofClients).WithFallback(others);
-
-        // Refuses wrong settings before anything runs.
         HyperTokenSettings.Create(config);
         OverlayListenerSettings.Create(config);
-        var certificate = parsed.GetValue(_certificate) is { } path ? new ServerCertificate(path, parsed.GetValue(_certificateKey)) : null;
-        var settings = new RelayRunSettings(_network.Read(parsed, config), ClientSettings.Create(config), certificate);
-        using var signals = StopSignals.OrClosedOutput(cancellation);
-        using var output = EventWriter.QueueStandardOutput(_network.IsJson(parsed));
-        return await new RelayRun(settings, output).RunAsync(signals.Token);
+        return config;
     }
 
     /// <summary>Converts the option into settings. A limit holds even if the other settings turn limits off.</summary>

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Akka.Actor;
 using HyperToken.Node.Pbm;
 using HyperToken.Node.Peer;
+using HyperToken.Node.Reload;
 using HyperToken.Node.Reporting;
 using HyperToken.Relay.Clients;
 
@@ -37,7 +38,7 @@ internal sealed class RelayRun
         await using var telemetry = await Telemetry.StartAsync(peer, peerSettings.Name);
         string? failure = null;
         await using (var relay = await server.ServeAsync(peer, _settings.Clients))
-        await using (var admin = await PeerSetup.OpenAdminAsync(peerSettings, system, peer, new RelayQuery(relay)))
+        await using (var admin = await PeerSetup.OpenAdminAsync(peerSettings, peer, new Reloader(peerSettings, peer, server.Reload, _output), new RelayQuery(relay)))
         {
             PbmHost.Start(peerSettings, system);
             _output.Report(new RelayReadyEvent(Engine.Name, peer.Id.ToString(), own, PeerSetup.AddressOf(peer)) { Admin = admin?.Address.ToString() });

@@ -25,6 +25,10 @@ internal static class StatusCommand
           delay       the age of the oldest of them
           gaps        how often it has missed messages that nobody kept any more
 
+        Below the tables stand the troubles of each process with their remedies, and the fingerprints of the network secrets while these differ or change.
+
+        With --clients, sends/s and gets/s are messages in the last seconds, waiting is what the client has yet to read, and dropped counts the broadcasts that it was too slow for.
+
         Exit code:
           0  the network answered
           1  the process did not answer; one line on standard error says why
@@ -34,24 +38,24 @@ internal static class StatusCommand
           hypertoken relay --admin 127.0.0.1:9100 --name north
           hypertoken status
           hypertoken status 127.0.0.1:9100 --watch 2
+          hypertoken status --clients --watch 1
 
         """;
 
     public static Command Create()
     {
-        var ask = new AskOptions();
-        var url = new Argument<string>("URL")
-        {
-            Description = "The address that a peer or relay was given with --admin",
-            Arity = ArgumentArity.ZeroOrOne,
-            DefaultValueFactory = static _ => InspectSettings.DefaultUrl,
-        };
+        var (ask, url) = (new AskOptions(), AskOptions.Url());
+        var clients = new Option<bool>("--clients") { Description = "Show the clients of this relay instead, the busiest 100 first" };
         var command = new Command("status", "Shows the whole network: every process, its role, its load and what it has lost.");
         command.Arguments.Add(url);
+        command.Options.Add(clients);
         ask.AddTo(command);
         command.SetAction(async (parsed, cancellation) =>
         {
-            var settings = ask.Read(parsed, parsed.GetValue(url)!) with { Query = "network", View = StatusText.Of };
+            var settings = ask.Read(parsed, parsed.GetValue(url)!);
+            settings = parsed.GetValue(clients)
+                ? settings with { Query = "relay", Argument = "clients", View = StatusText.OfClients }
+                : settings with { Query = "network", View = StatusText.Of };
             using var signals = StopSignals.OrClosedOutput(cancellation);
             return await new InspectRun(settings, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error).RunAsync(signals.Token);
         });

@@ -2,15 +2,17 @@ using System.Globalization;
 using System.Text.Json;
 using HyperToken.Inspection;
 using HyperToken.Node.Reporting;
+using HyperToken.Relay.Clients;
 
 namespace HyperToken.Node.Status;
 
-/// <summary>Shows a network as text.</summary>
+/// <summary>Shows a network, or the clients of a relay, as text.</summary>
 internal static class StatusText
 {
-    private const int MaxTopics = 20;
+    private const int MaxTopics = 20, MaxNames = 10;
     private static readonly string[] TopicColumns = ["topic", "on", "subscribers"];
     private static readonly string[] Columns = ["name", "role", "version", "up", "answer", "clients", "links", "sent", "delivered", "copies", "repaired", "dropped", "memory", "encryption"];
+    private static readonly string[] ClientColumns = ["client", "from", "since", "sends/s", "has sent", "gets/s", "has got", "waiting", "dropped"];
     private static readonly string[] SubscriptionColumns = ["subscription", "topic", "on", "state", "behind", "delay", "unconfirmed", "gaps"];
 
     /// <param name="answer">A <see cref="NetworkView"/>, perhaps of another version.</param>
@@ -22,10 +24,41 @@ internal static class StatusText
         foreach (var line in Table([Columns, .. network.Nodes.Select(Row)], words: 3).Concat(Topics(network.Nodes)).Concat(Subscriptions(network.Nodes)))
             yield return line;
 
-        if (network.Missing.Count > 0)
+        string[] notes = [.. Secrets(network.Nodes), .. Absent(network), .. network.Nodes.SelectMany(node => node.Troubles, (node, trouble) => $"trouble at {node.Name}: {trouble}")];
+        if (notes.Length > 0)
             yield return "";
+        foreach (var note in notes)
+            yield return Printable.Of(note);
+    }
+
+    /// <param name="answer">A <see cref="ClientsView"/>.</param>
+    public static IEnumerable<string> OfClients(JsonElement answer)
+    {
+        var (count, clients) = answer.Deserialize<ClientsView>(JsonSerializerOptions.Web)!;
+        var summary = Figure.Count(count, "client") + (count > clients.Count ? $", of which these {clients.Count} are the busiest" : count > 1 ? ", the busiest first" : "");
+        return count == 0 ? [summary] : [summary, "", .. Table([ClientColumns, .. clients.Select(Row)], words: 2)];
+    }
+
+    private static IEnumerable<string> Absent(NetworkView network)
+    {
+        foreach (var left in network.Left)
+            yield return $"left: {left.Name} ({left.Id[..8]}) was stopped in order {Span(TimeSpan.FromSeconds(left.Seconds))} ago";
         foreach (var missing in network.Missing)
-            yield return $"missing: {Printable.Of(missing.Name)} ({missing.Id[..8]}) answered {Span(TimeSpan.FromSeconds(missing.Seconds))} ago, and does not now";
+            yield return $"missing: {missing.Name} ({missing.Id[..8]}) answered {Span(TimeSpan.FromSeconds(missing.Seconds))} ago, and does not now";
+        if (network.Missing.Count > 0)
+            yield return "Restart what has crashed. If the missing still run, the network is partitioned: mend the connection to them, and they rejoin by themselves.";
+    }
+
+    /// <summary>Shows who has taken which step of a change. Older versions name no secrets.</summary>
+    private static IEnumerable<string> Secrets(IReadOnlyList<NodeView> nodes)
+    {
+        var groups = nodes.Where(node => node.Secrets.Count > 0).ToLookup(node => string.Join(", ", node.Secrets), node => node.Name);
+        return groups.Count < 2 && nodes.All(node => node.Secrets.Count < 2) ? [] : groups.Select(names => $"secrets {names.Key}: " + names.Count() switch
+        {
+            var all when all == nodes.Count => "all",
+            > MaxNames and var count => $"{string.Join(", ", names.Take(MaxNames))} and {count - MaxNames} more",
+            _ => string.Join(", ", names),
+        });
     }
 
     /// <param name="rows">The names of the columns, and the rows.</param>
@@ -88,6 +121,19 @@ internal static class StatusText
         Text($"{node.Dropped}"),
         Text($"{node.MemoryMiB} MiB"),
         Printable.Of(Encryption(node)),
+    ];
+
+    private static string[] Row(ClientView client) =>
+    [
+        Printable.Of(client.Id),
+        Printable.Of(client.Address),
+        Span(TimeSpan.FromMilliseconds(client.ConnectedMs)),
+        Text($"{client.ReceivedPerSecond:0.0}"),
+        Figure.Bytes(client.ReceivedBytes),
+        Text($"{client.SentPerSecond:0.0}"),
+        Figure.Bytes(client.SentBytes),
+        Figure.Bytes(client.WaitingBytes),
+        Text($"{client.Dropped}"),
     ];
 
     private static string Encryption(NodeView node) => node.Encryption.Count switch

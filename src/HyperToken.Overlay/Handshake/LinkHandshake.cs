@@ -75,6 +75,9 @@ public sealed class LinkHandshake
     /// <summary>The other side's id. It is only a claim until <see cref="IsProven"/> is true.</summary>
     public PeerId Remote { get; private set; }
 
+    /// <summary>The fingerprint of the secret that the other side has proven; null without one.</summary>
+    internal string? ProvenSecret { get; private set; }
+
     /// <summary>Whether the challenges agree on TLS. Then no proof is sent, and the handshake begins again inside TLS.</summary>
     internal bool AgreesOnTls => TlsOffer.IsAgreed(_nonce, _theirNonce);
 
@@ -133,7 +136,9 @@ public sealed class LinkHandshake
         var signed = SignedBytes(!_isDialler, Remote, _keys.Id, _theirNonce, _nonce);
         if (!KeyPair.Verify(_theirKey, signed, frame[FrameLayout.PrefixBytes..ProofBytes]))
             return HandshakeError.BadProof;
-        if (!(Secret?.Verify(signed, frame[ProofBytes..]) ?? frame.Length == ProofBytes))
+
+        ProvenSecret = Secret?.Verify(signed, frame[ProofBytes..]);
+        if (Secret is null ? frame.Length != ProofBytes : ProvenSecret is null)
             return HandshakeError.OtherNetwork;
 
         _step = Step.Proven;

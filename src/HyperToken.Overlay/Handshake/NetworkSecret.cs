@@ -16,24 +16,42 @@ public sealed class NetworkSecret
     /// <summary>Whoever has seen one handshake can try out secrets on it afterwards, so every attempt has to cost something.</summary>
     private const int Iterations = 100_000;
 
-    private readonly byte[] _key;
+    private readonly (byte[] Key, string Fingerprint)[] _keys;
 
     /// <summary>Derives a key from the secret. This takes some hundredths of a second.</summary>
     /// <param name="text">The secret. Make it with a random generator.</param>
     /// <exception cref="ArgumentException">The secret is too short.</exception>
-    public NetworkSecret(string text)
+    public NetworkSecret(string text) => _keys = [Derive(text)];
+
+    /// <summary>For the time in which a network changes its secret: the first is proven to others, and all are accepted.</summary>
+    internal NetworkSecret(IEnumerable<string> texts) => _keys = [.. texts.Select(Derive)];
+
+    /// <summary>Tell the secrets apart without revealing them, in their order.</summary>
+    internal IEnumerable<string> Fingerprints => _keys.Select(each => each.Fingerprint);
+
+    /// <summary>Proves knowledge of the secret in one handshake and one direction.</summary>
+    /// <param name="signed">The bytes that the same side signs with its key.</param>
+    internal byte[] Prove(ReadOnlySpan<byte> signed) => HMACSHA256.HashData(_keys[0].Key, signed);
+
+    /// <summary>Returns the fingerprint of the secret that made a proof, or null if none of these did.</summary>
+    internal string? Verify(ReadOnlySpan<byte> signed, ReadOnlySpan<byte> proof)
+    {
+        foreach (var (key, fingerprint) in _keys)
+        {
+            if (CryptographicOperations.FixedTimeEquals(HMACSHA256.HashData(key, signed), proof))
+                return fingerprint;
+        }
+
+        return null;
+    }
+
+    private static (byte[] Key, string Fingerprint) Derive(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
         if (text.Length < MinLength)
             throw new ArgumentException($"A network secret must have at least {MinLength} characters, but this one has {text.Length}.", nameof(text));
 
-        _key = Rfc2898DeriveBytes.Pbkdf2(text, "hypertoken network v1"u8, Iterations, HashAlgorithmName.SHA256, ProofBytes);
+        var key = Rfc2898DeriveBytes.Pbkdf2(text, "hypertoken network v1"u8, Iterations, HashAlgorithmName.SHA256, ProofBytes);
+        return (key, Convert.ToHexStringLower(HMACSHA256.HashData(key, "fingerprint"u8).AsSpan(0, 4)));
     }
-
-    /// <summary>Proves knowledge of the secret in one handshake and one direction.</summary>
-    /// <param name="signed">The bytes that the same side signs with its key.</param>
-    internal byte[] Prove(ReadOnlySpan<byte> signed) => HMACSHA256.HashData(_key, signed);
-
-    /// <summary>Whether a proof comes from a peer with the same secret.</summary>
-    internal bool Verify(ReadOnlySpan<byte> signed, ReadOnlySpan<byte> proof) => CryptographicOperations.FixedTimeEquals(Prove(signed), proof);
 }

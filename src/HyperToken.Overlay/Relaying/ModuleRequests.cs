@@ -10,6 +10,8 @@ internal sealed class ModuleRequests(RelaySettings settings, RelayCounters count
 {
     private const string Prefix = "relay:";
 
+    public RelaySettings Settings { get; set; } = settings;
+
     /// <summary>The date at the host's time origin.</summary>
     public DateTimeOffset TimeOrigin { get; set; } = DateTimeOffset.UnixEpoch;
 
@@ -21,14 +23,14 @@ internal sealed class ModuleRequests(RelaySettings settings, RelayCounters count
 
         var writer = new JsonWriter(1024);
         writer.Raw(welcome.In(MessageFormat.Json).Span[..^1]);
-        if (settings.Ice.Servers.Count > 0)
+        if (Settings.Ice.Servers.Count > 0)
         {
             writer.Raw(",\"iceServers\":"u8);
-            writer.Raw(settings.Ice.ToJson(client.Id, now.ToDate(TimeOrigin)));
+            writer.Raw(Settings.Ice.ToJson(client.Id, now.ToDate(TimeOrigin)));
         }
 
         writer.Raw(",\"rateLimit\":"u8);
-        if (settings.RateLimit is var (maxMessages, window))
+        if (Settings.RateLimit is var (maxMessages, window))
         {
             writer.Raw("{\"maxMessages\":"u8);
             writer.Number(maxMessages);
@@ -53,7 +55,7 @@ internal sealed class ModuleRequests(RelaySettings settings, RelayCounters count
 
         if (message.Type == "relay:ice")
         {
-            client.Send(ServerNotices.IceServers(settings.Ice.ToJson(client.Id, now.ToDate(TimeOrigin))), Urgency.Certain);
+            client.Send(ServerNotices.IceServers(Settings.Ice.ToJson(client.Id, now.ToDate(TimeOrigin))), Urgency.Certain);
         }
         else if (message.Type == "relay:paths" && ModuleMessage.ReadPaths(message) is { } paths)
         {

@@ -277,4 +277,7 @@ public sealed class RelayComponent
     /// <summary>Tells the other relays that this one is leaving with all its clients.</summary>
     public void Leave(Instant now, IRelayOutput output) =>
         new RelayTurn(now, output).Publish(new RelayMessage { Farewell = new Farewell() });
+
+    /// <summary>Tells new clients the rate limit and the TURN servers of other settings.</summary>
+    internal void Reload(RelaySettings settings) => _module.Settings = settings;
 }

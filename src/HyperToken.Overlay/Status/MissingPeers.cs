@@ -24,15 +24,14 @@ public sealed class MissingPeers
 
         // A peer that cannot be dialled may have moved to other neighbours.
         if (neighbour.IsDialable && Remember(neighbour.Id, now) is { LostAddress: null } known && now >= known.LeavingUntil)
-            (known.LostAddress, known.SeenAt) = (neighbour.Address, now);
+            (known.LostAddress, known.SeenAt, known.HasLeft) = (neighbour.Address, now, false);
     }
 
     /// <summary>Notes that a neighbour has said goodbye.</summary>
     public void Left(Contact neighbour, Instant now)
     {
         ArgumentNullException.ThrowIfNull(neighbour);
-        if (neighbour.IsDialable && Remember(neighbour.Id, now) is { } known)
-            (known.LostAddress, known.LeavingUntil) = (null, now + LeavingTime);
+        Left(neighbour.Id, now);
     }
 
     /// <summary>Notes that a neighbour is there, so that it is no longer lost, nor is an earlier peer at its address.</summary>
@@ -69,16 +68,36 @@ public sealed class MissingPeers
             if (known.Name is null)
                 ReplaceByName(silent, node, now);
 
-            _known[id] = new Known(id, now) { Name = node.Name, AnsweredAt = now, LeavingUntil = known.LeavingUntil };
+            // An answer may be overtaken by the goodbye that followed it.
+            var isLeaving = known.HasLeft && node.Uptime > now - known.SeenAt && now < known.LeavingUntil;
+            _known[id] = new Known(id, now) { Name = node.Name, AnsweredAt = now, LeavingUntil = isLeaving ? known.LeavingUntil : default, HasLeft = isLeaving };
         }
 
         return [.. silent.Where(known => known.IsMissed).Select(known => new MissingPeer(known.Id, known.Name ?? known.LostAddress!, now - known.SeenAt))];
     }
 
+    /// <summary>Notes that a peer has said goodbye, so that it is not missed.</summary>
+    internal void Left(PeerId id, Instant now)
+    {
+        if (Remember(id, now) is { } known)
+            (known.LostAddress, known.LeavingUntil, known.SeenAt, known.HasLeft) = (null, now + LeavingTime, now, true);
+    }
+
+    /// <summary>The peers with a name that have left in order within the last ten minutes, and were not replaced.</summary>
+    internal IEnumerable<MissingPeer> Departed(Instant now) =>
+        _known.Values.Where(known => known is { HasLeft: true, IsReplaced: false, Name: not null }).Select(known => new MissingPeer(known.Id, known.Name!, now - known.SeenAt));
+
+    /// <summary>The neighbours that have vanished without a goodbye within the last ten minutes, and were not met since.</summary>
+    internal IEnumerable<MissingPeer> Vanished(Instant now)
+    {
+        ForgetOld(now);
+        return _known.Values.Where(known => known.LostAddress is not null).Select(known => new MissingPeer(known.Id, known.LostAddress!, now - known.SeenAt));
+    }
+
     /// <summary>A newcomer replaces one peer of its name that last answered before the newcomer started; if possible, one whose address is in use again.</summary>
     private static void ReplaceByName(IEnumerable<Known> silent, NodeStatus newcomer, Instant now)
     {
-        var namesakes = silent.Where(known => known.IsMissed && known.Name == newcomer.Name && newcomer.Uptime < now - known.AnsweredAt);
+        var namesakes = silent.Where(known => !known.IsReplaced && known.Name == newcomer.Name && newcomer.Uptime < now - known.AnsweredAt);
         if (namesakes.MinBy(known => known.LostAddress is not null) is { } replaced)
             replaced.IsReplaced = true;
     }
@@ -129,7 +148,9 @@ public sealed class MissingPeers
 
         public bool IsReplaced { get; set; }
 
-        public bool IsMissed => !IsReplaced && (Name ?? LostAddress) is not null;
+        public bool HasLeft { get; set; }
+
+        public bool IsMissed => !IsReplaced && !HasLeft && (Name ?? LostAddress) is not null;
     }
 }
 

@@ -25,7 +25,8 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     /// <summary>The most <see cref="Topics"/> that an answer lists.</summary>
     internal const int MaxTopics = 16;
 
-    private const int MaxEncryptions = 8;
+    private const int MaxEncryptions = 8, MaxTroubles = 8, MaxSecrets = 8;
+    private const int MaxTroubleLength = 400;
 
     /// <summary>Whether clients can connect to it.</summary>
     public bool IsRelay { get; init; }
@@ -87,6 +88,15 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     /// <summary>The number of its topics, which includes those that the answer leaves out.</summary>
     internal int TopicCount { get; init; }
 
+    /// <summary>What its operator should mend, and how.</summary>
+    internal IReadOnlyList<string> Troubles { get; init; } = [];
+
+    /// <summary>The fingerprints of its network secrets, the one in use first.</summary>
+    internal IReadOnlyList<string> Secrets { get; init; } = [];
+
+    /// <summary>The payload with which a peer tells those who have asked it that it leaves in order.</summary>
+    internal static byte[] Goodbye => new StatusPayload { IsLeaving = true }.ToByteArray();
+
     /// <summary>The payload of the answer to a question.</summary>
     public byte[] ToPayload(ulong question)
     {
@@ -115,6 +125,8 @@ public sealed record NodeStatus(string Name, string Version, string Role)
             Encryption = { Encryption.ToDictionary(kind => kind.Key, kind => (uint)kind.Value) },
             Topics = { Topics.Take(MaxTopics).DistinctBy(topic => Cut(topic.Key)).ToDictionary(topic => Cut(topic.Key), topic => (uint)topic.Value) },
             TopicCount = (uint)TopicCount,
+            Troubles = { CutTroubles(Troubles) },
+            Secrets = { Secrets },
         };
         told.Linked.AddRange(Linked.Take(MaxLinked));
         return new StatusPayload { Told = told }.ToByteArray();
@@ -152,8 +164,12 @@ public sealed record NodeStatus(string Name, string Version, string Role)
             Encryption = [.. told.Encryption.Where(kind => kind.Key.Length <= MaxNameLength).Take(MaxEncryptions).Select(kind => KeyValuePair.Create(kind.Key, Int(kind.Value)))],
             Topics = [.. told.Topics.Where(topic => topic.Key.Length <= MaxNameLength).Take(MaxTopics).Select(topic => KeyValuePair.Create(topic.Key, Int(topic.Value)))],
             TopicCount = Int(told.TopicCount),
+            Troubles = [.. CutTroubles(told.Troubles)],
+            Secrets = [.. told.Secrets.Take(MaxSecrets).Select(Cut)],
         };
     }
+
+    internal static bool IsGoodbye(EnvelopeBody message) => Open(message)?.IsLeaving == true;
 
     internal static StatusPayload? Open(EnvelopeBody message)
     {
@@ -176,6 +192,8 @@ public sealed record NodeStatus(string Name, string Version, string Role)
         new(Cut(told.Topic), Cut(told.Name), (SubscriptionState)Int(told.State), Long(told.Behind), Span(told.DelayMillis), Int(told.Unconfirmed), Long(told.Gaps));
 
     private static string Cut(string name) => name.Length <= MaxNameLength ? name : name[..MaxNameLength];
+
+    private static IEnumerable<string> CutTroubles(IEnumerable<string> troubles) => troubles.Take(MaxTroubles).Select(text => text[..Math.Min(text.Length, MaxTroubleLength)]);
 
     private static TimeSpan Span(ulong millis) => TimeSpan.FromMilliseconds(Math.Min(millis, (ulong)TimeSpan.MaxValue.TotalMilliseconds / 2));
 

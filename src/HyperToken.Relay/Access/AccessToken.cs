@@ -8,9 +8,14 @@ namespace HyperToken.Relay.Access;
 internal sealed class AccessToken
 {
     private const string Scheme = "Bearer ";
-    private readonly byte[] _hash;
+    private readonly byte[][] _hashes;
 
-    public AccessToken(string token) => _hash = Hash(token);
+    private AccessToken(IEnumerable<string> tokens) => _hashes = [.. tokens.Select(Hash)];
+
+    /// <summary>Returns null if no token is required.</summary>
+    /// <param name="token">The token.</param>
+    /// <param name="others">Those that are accepted too, while the token changes.</param>
+    public static AccessToken? Of(string? token, IReadOnlyList<string> others) => token is null ? null : new AccessToken([token, .. others]);
 
     /// <summary>Whether a request has the token in its headers or, because browsers cannot set any for a WebSocket, in its address.</summary>
     /// <remarks>People paste tokens in base64 into addresses, where a plus sign stands for a space.</remarks>
@@ -21,7 +26,7 @@ internal sealed class AccessToken
     public bool IsInHeaderOf(HttpRequest request) =>
         request.Headers.Authorization.ToString() is var text && text.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase) && IsSame(text[Scheme.Length..].Trim());
 
-    private bool IsSame(string token) => CryptographicOperations.FixedTimeEquals(Hash(token), _hash);
+    private bool IsSame(string token) => Hash(token) is var brought && _hashes.Any(hash => CryptographicOperations.FixedTimeEquals(brought, hash));
 
     private static byte[] Hash(string token) => SHA256.HashData(Encoding.UTF8.GetBytes(token));
 }

@@ -26,10 +26,10 @@ public sealed class AdminEndpoint : IDisposable
 
     private readonly Dictionary<string, IInspectionQuery> _queries;
     private readonly AdminSettings _settings;
-    private readonly AdminGate _gate;
     private readonly AdminLimits _limits;
     private readonly PeerMetrics? _peer;
     private readonly MetricsCollector _metrics;
+    private volatile AdminGate _gate;
 
     /// <summary>Makes an endpoint for these questions, and for everything that the meter <see cref="PeerMetrics.MeterName"/> measures in this process.</summary>
     /// <param name="settings">Who may ask, and how often.</param>
@@ -55,6 +55,8 @@ public sealed class AdminEndpoint : IDisposable
         _limits = new AdminLimits(settings);
     }
 
+    private IEnumerable<IInspectionQuery> Questions => _queries.Values.Where(query => query is not IAdminCommand);
+
     /// <summary>Stops measuring. Remove the endpoint from its server first.</summary>
     public void Dispose()
     {
@@ -62,6 +64,9 @@ public sealed class AdminEndpoint : IDisposable
         _metrics.Dispose();
         _limits.Dispose();
     }
+
+    /// <summary>Accepts the tokens of other settings from now on.</summary>
+    internal void Reload(AdminSettings settings) => _gate = new AdminGate(settings);
 
     internal void Map(IEndpointRouteBuilder routes)
     {
@@ -107,8 +112,10 @@ public sealed class AdminEndpoint : IDisposable
         {
             if (_gate.Refuse(http) is { } refusal)
                 return AdminAnswer.Of(refusal);
-            if (!HttpMethods.IsGet(http.Request.Method))
-                throw new AdminException(StatusCodes.Status405MethodNotAllowed, "only GET is answered");
+
+            var method = _queries.GetValueOrDefault(NameIn(http)) is IAdminCommand ? HttpMethods.Post : HttpMethods.Get;
+            if (!HttpMethods.Equals(http.Request.Method, method))
+                throw new AdminException(StatusCodes.Status405MethodNotAllowed, $"only {method} is answered");
 
             using var place = _limits.Enter();
             if (!place.IsAcquired)
@@ -139,15 +146,15 @@ public sealed class AdminEndpoint : IDisposable
     }
 
     private Task<AdminAnswer> ListAsync(HttpContext http) => Task.FromResult(AdminAnswer.Of(new QueryList(
-        [.. _queries.Values.Select(query => new QueryLine(query.Name, query.Argument, query.Does))])));
+        [.. Questions.Select(query => new QueryLine(query.Name, query.Argument, query.Does))])));
 
     private async Task<AdminAnswer> QueryAsync(HttpContext http)
     {
-        var name = http.GetRouteValue("query") as string ?? "";
+        var name = NameIn(http);
         if (!_queries.TryGetValue(name, out var query))
         {
             throw new AdminException(
-                StatusCodes.Status404NotFound, $"'{name}' is no question; there are {string.Join(", ", _queries.Values.Select(UsageOf))}");
+                StatusCodes.Status404NotFound, $"'{name}' is no question; there are {string.Join(", ", Questions.Select(UsageOf))}");
         }
 
         if (!_limits.Allows(query))
@@ -174,6 +181,8 @@ public sealed class AdminEndpoint : IDisposable
         page.CopyTo(bytes);
         return bytes.ToArray();
     }
+
+    private static string NameIn(HttpContext http) => http.GetRouteValue("query") as string ?? "";
 
     private static string UsageOf(IInspectionQuery query) => query.Argument is null ? query.Name : $"{query.Name} {query.Argument}";
 

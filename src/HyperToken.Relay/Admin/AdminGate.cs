@@ -17,7 +17,7 @@ internal sealed class AdminGate
     public AdminGate(AdminSettings settings)
     {
         _isLoopback = settings.IsLoopback;
-        _token = settings.Token is { } token ? new AccessToken(token) : null;
+        _token = AccessToken.Of(settings.Token, settings.OtherTokens);
     }
 
     /// <summary>Returns why a request is refused, or null if it is allowed.</summary>

@@ -73,6 +73,9 @@ public sealed class AdminServer : IAsyncDisposable
         _endpoint.Dispose();
     }
 
+    /// <inheritdoc cref="AdminEndpoint.Reload"/>
+    internal void Reload(AdminSettings settings) => _endpoint.Reload(settings);
+
     private static WebApplication Build(AdminSettings settings, AdminEndpoint endpoint)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());

@@ -15,6 +15,9 @@ public sealed record AdminSettings
     /// <summary>The token that a request has to carry as <c>Authorization: Bearer</c>: at least 16 printable ASCII characters without spaces. On loopback it may be null.</summary>
     public string? Token { get; init; }
 
+    /// <summary>The tokens that are accepted beside <see cref="Token"/>.</summary>
+    internal IReadOnlyList<string> OtherTokens { get; init; } = [];
+
     /// <summary>How many requests may be under way at once, 1 or more. Further ones are refused.</summary>
     public int MaxRequests { get; init; } = 16;
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Net;
 using Akka.Actor;
 using HyperToken.Links;
 using HyperToken.Overlay;
@@ -23,6 +24,7 @@ internal sealed class ClientConnection : IClientPort
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(2);
 
     private readonly RelayMemory _memory;
+    private readonly ClientSettings _settings;
     private readonly Stream _stream;
     private readonly Action _abort;
     private readonly Outbox _outbox;
@@ -38,12 +40,23 @@ internal sealed class ClientConnection : IClientPort
     /// <param name="abort">Ends the connection at once.</param>
     public ClientConnection(RelayMemory memory, Stream stream, Action abort)
     {
-        _memory = memory;
+        (_memory, _settings) = (memory, memory.Settings);
         _stream = stream;
         _abort = abort;
-        _outbox = new Outbox(memory.Settings.QueueBytes, memory.Counters);
-        Pulse = new ClientPulse(memory.Settings.KeepAlive, memory.Clock.Now);
+        _outbox = new Outbox(_settings.QueueBytes, memory.Counters);
+        Pulse = new ClientPulse(_settings.KeepAlive, memory.Clock.Now);
+        Traffic = new ClientTraffic(memory.Clock.Now);
     }
+
+    /// <summary>The address by which limits count the client.</summary>
+    public IPAddress Address { get; init; } = IPAddress.None;
+
+    public ClientTraffic Traffic { get; }
+
+    public long WaitingBytes => _outbox.Bytes;
+
+    /// <summary>The broadcasts that it was too slow for.</summary>
+    public long Dropped => _outbox.Dropped;
 
     /// <summary>The client at the other end; null once the relay no longer counts it as one.</summary>
     public RelayClient? Client { get; set; }
@@ -73,7 +86,7 @@ internal sealed class ClientConnection : IClientPort
     public bool IsOverfull { get; private set; }
 
     /// <summary>Whether more than half of what may wait does, although the client takes as much as it can.</summary>
-    public bool IsFull => _isWriting && _outbox.Bytes > _memory.Settings.QueueBytes / 2;
+    public bool IsFull => _isWriting && _outbox.Bytes > _settings.QueueBytes / 2;
 
     /// <summary>Ends when everything has been sent.</summary>
     public Task Ended => _ended.Task;
@@ -84,12 +97,15 @@ internal sealed class ClientConnection : IClientPort
     public void Send(ReadOnlyMemory<byte> message, MessageFormat format, Urgency urgency)
     {
         _memory.Counters.Sent++;
+        Traffic.Sent++;
         Send(message, format == MessageFormat.Json ? Opcode.Text : Opcode.Binary, urgency);
     }
 
     public void Send(MessageBatch messages, int except, MessageFormat format)
     {
-        _memory.Counters.Sent += messages.Count - (except < 0 ? 0 : 1);
+        var count = messages.Count - (except < 0 ? 0 : 1);
+        _memory.Counters.Sent += count;
+        Traffic.Sent += count;
         var (before, after) = messages.FramesIn(format, except);
         if (!before.IsEmpty)
             Send(before, Opcode.Framed, Urgency.Certain);
@@ -167,12 +183,13 @@ internal sealed class ClientConnection : IClientPort
             return false;
         }
 
+        Traffic.Sample(now);
         if (Pulse.MustAsk(now))
             Send(default, Opcode.Ping, Urgency.Certain);
         else if (Pulse.IsGone(now))
             Abort(CloseReason.Silent);
 
-        return _isWriting && now - _writingSince >= _memory.Settings.StallLimit;
+        return _isWriting && now - _writingSince >= _settings.StallLimit;
     }
 
     /// <summary>Writes what waits, as much as the connection takes without delay.</summary>
@@ -189,6 +206,7 @@ internal sealed class ClientConnection : IClientPort
                 bytes = buffer.AsMemory(0, _outbox.Take(buffer));
             }
 
+            Traffic.SentBytes += bytes.Length;
             var write = WriteAsync(bytes);
             if (write.IsCompletedSuccessfully)
             {
@@ -206,7 +224,7 @@ internal sealed class ClientConnection : IClientPort
     }
 
     /// <summary>Whether the client is full but reads, so that there will be room soon.</summary>
-    public bool WillHaveRoom(Instant now) => IsFull && Closing is null && now - _writingSince < _memory.Settings.ReadsWithin;
+    public bool WillHaveRoom(Instant now) => IsFull && Closing is null && now - _writingSince < _settings.ReadsWithin;
 
     /// <summary>Notes that the writer has taken it off its list.</summary>
     public void Unlist() => _isListed = false;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Net.Sockets;
 using System.Net.WebSockets;
 using Akka.Actor;
@@ -26,30 +27,21 @@ internal sealed class ClientEndpoint
     private static readonly TimeSpan LastWords = TimeSpan.FromSeconds(1);
     private readonly RelayMemory _memory;
     private readonly IActorRef _relay;
-    private readonly ConnectionCount _connections;
-    private readonly CallerAddress _callers;
-    private readonly AccessToken? _token;
-    private readonly WebSocketMiddleware _handshake;
+    private readonly ConnectionCount _connections = new();
+    private volatile Door _door;
 
     public ClientEndpoint(RelayMemory memory, IActorRef relay)
     {
         _memory = memory;
         _relay = relay;
-        var settings = memory.Settings;
-        _connections = new ConnectionCount(settings.MaxClients, settings.MaxClientsPerAddress);
-        _token = settings.ClientToken is { } token ? new AccessToken(token) : null;
-        _callers = new CallerAddress(OverlayListenerSettings.Of(memory.Peer).TrustedProxies);
-
-        // The relay pings its clients itself, with one timer for all of them.
-        var options = new WebSocketOptions { KeepAliveInterval = Timeout.InfiniteTimeSpan };
-        foreach (var origin in settings.AllowedOrigins)
-            options.AllowedOrigins.Add(WebOrigin.Parse(origin) ?? origin);
-
-        _handshake = new WebSocketMiddleware(ConnectAsync, Options.Create(options), NullLoggerFactory.Instance);
+        _door = DoorOf(memory.Settings, OverlayListenerSettings.Of(memory.Peer));
     }
 
     /// <summary>How many clients are connected.</summary>
     public int Clients => _connections.Count;
+
+    /// <summary>Has these tokens, origins and proxies count for the next clients.</summary>
+    public void Reload(ClientSettings settings, OverlayListenerSettings listener) => _door = DoorOf(settings, listener);
 
     /// <summary>Answers a request. The task ends when the WebSocket that the request opened has closed.</summary>
     /// <param name="context">The request.</param>
@@ -81,7 +73,8 @@ internal sealed class ClientEndpoint
             return;
         }
 
-        if (_token?.IsBroughtBy(context.Request) == false)
+        var door = _door;
+        if (door.Token?.IsBroughtBy(context.Request) == false)
         {
             // A page cannot see why its WebSocket has failed, and asks again with a plain request.
             context.Response.Headers.AccessControlAllowOrigin = "*";
@@ -89,8 +82,8 @@ internal sealed class ClientEndpoint
             return;
         }
 
-        var address = _callers.Of(context);
-        switch (_connections.Enter(address))
+        var address = door.Callers.Of(context);
+        switch (_connections.Enter(address, _memory.Settings.MaxClients, _memory.Settings.MaxClientsPerAddress))
         {
             case ConnectionCount.Verdict.Full:
                 _memory.Peer.Extension.Limits.Warn("hypertoken.relay.max-clients", "further clients are refused with 503");
@@ -105,8 +98,8 @@ internal sealed class ClientEndpoint
         var abort = new RequestAbort(context);
         try
         {
-            UpgradeTap.Install(context.Features, stream => Tap(context, stream, isInline, abort));
-            await _handshake.Invoke(context).ConfigureAwait(false);
+            UpgradeTap.Install(context.Features, stream => Tap(context, stream, isInline, abort, address));
+            await door.Handshake.Invoke(context).ConfigureAwait(false);
             if (context.Response.StatusCode == StatusCodes.Status403Forbidden)
             {
                 _memory.Counters.Count(RefusalReason.Origin);
@@ -118,6 +111,19 @@ internal sealed class ClientEndpoint
             abort.End();
             _connections.Leave(address);
         }
+    }
+
+    private Door DoorOf(ClientSettings settings, OverlayListenerSettings listener)
+    {
+        // The relay pings its clients itself, with one timer for all of them.
+        var options = new WebSocketOptions { KeepAliveInterval = Timeout.InfiniteTimeSpan };
+        foreach (var origin in settings.AllowedOrigins)
+            options.AllowedOrigins.Add(WebOrigin.Parse(origin) ?? origin);
+
+        return new Door(
+            AccessToken.Of(settings.ClientToken, settings.OtherTokens),
+            new CallerAddress(listener.TrustedProxies),
+            new WebSocketMiddleware(ConnectAsync, Options.Create(options), NullLoggerFactory.Instance));
     }
 
     private async Task ConnectAsync(HttpContext context)
@@ -175,10 +181,10 @@ internal sealed class ClientEndpoint
         return await new ClientReader(_memory, _relay, connection).RunAsync(socket).ConfigureAwait(false);
     }
 
-    private ClientStream Tap(HttpContext context, Stream stream, bool isInline, RequestAbort abort)
+    private ClientStream Tap(HttpContext context, Stream stream, bool isInline, RequestAbort abort, IPAddress address)
     {
         var socket = isInline && !context.Request.IsHttps ? context.Features.Get<IConnectionSocketFeature>()?.Socket : null;
-        var connection = new ClientConnection(_memory, socket is null ? stream : new NetworkStream(socket), abort.Abort);
+        var connection = new ClientConnection(_memory, socket is null ? stream : new NetworkStream(socket), abort.Abort) { Address = address };
         context.Features.Set(connection);
         var tapped = new ClientStream(stream, connection, _relay);
         context.Features.Set(tapped);
@@ -190,4 +196,7 @@ internal sealed class ClientEndpoint
         _memory.Counters.Count(reason);
         return PlainAnswer.WriteAsync(context, status, why);
     }
+
+    /// <summary>The checks that a new client has to pass.</summary>
+    private sealed record Door(AccessToken? Token, CallerAddress Callers, WebSocketMiddleware Handshake);
 }

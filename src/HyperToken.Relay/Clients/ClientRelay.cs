@@ -1,4 +1,5 @@
 using Akka.Actor;
+using HyperToken.Relay.Overlay;
 
 namespace HyperToken.Relay.Clients;
 
@@ -47,6 +48,18 @@ public sealed class ClientRelay : IAsyncDisposable
         memory.Stopped.Register(() => RelayMeter.Remove(relay));
         peer.Extension.Relays.Add(relay, () => relay.DisposeAsync().AsTask(), memory.Stopped);
         return relay;
+    }
+
+    /// <summary>Lists the busiest clients.</summary>
+    internal Task<ClientsView> ListClientsAsync() => Memory.Peer.AskAsync<ClientsView>(_actor, new RelayActor.ListClients());
+
+    /// <summary>Has these limits, tokens, origins and TURN servers count for the next clients. The other settings need a restart.</summary>
+    internal void Reload(ClientSettings settings, OverlayListenerSettings listener)
+    {
+        var running = Memory.Settings;
+        Memory.Settings = settings with { MaxMessageBytes = running.MaxMessageBytes, Relay = running.Relay with { Ice = settings.Relay.Ice } };
+        _actor.Tell(new RelayActor.Reloaded(), ActorRefs.NoSender);
+        Endpoint.Reload(settings, listener);
     }
 
     /// <summary>Closes the connections of all clients with 1012, tells the other relays, and stops.</summary>

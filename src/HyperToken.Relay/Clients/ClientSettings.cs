@@ -27,6 +27,9 @@ public sealed record ClientSettings
     /// <summary>The token that clients must bring, at least 16 characters; null if they need none. Others are refused with 401.</summary>
     public string? ClientToken { get; init; }
 
+    /// <summary>The tokens that are accepted beside <see cref="ClientToken"/>.</summary>
+    internal IReadOnlyList<string> OtherTokens { get; init; } = [];
+
     /// <summary>The longest message of a client, in bytes, 1 or more. A longer one closes the client's connection with 1009.</summary>
     public int MaxMessageBytes { get; init; } = 16 << 20;
 
@@ -59,13 +62,17 @@ public sealed record ClientSettings
         ArgumentNullException.ThrowIfNull(config);
         UnknownSettings.Refuse(config, DefaultConfig, Root);
         var reader = new SettingsReader(config.WithFallback(DefaultConfig), Root);
+        var tokens = reader.Secrets("client-token", AdminSettings.MinTokenLength);
         return new ClientSettings
         {
             Relay = ReadRelay(reader),
             MaxClients = reader.Int("max-clients", 1, 1_000_000),
             MaxClientsPerAddress = reader.Int("max-clients-per-address", 1, 1_000_000),
             AllowedOrigins = reader.List("allowed-origins", "the origins of web pages, such as https://app.example", WebOrigin.Parse),
-            ClientToken = reader.Secret("client-token", AdminSettings.MinTokenLength),
+            ClientToken = tokens.Count > 0 ? tokens[0] : null,
+
+            // Settings are compared as records, so all empty lists have to be the same.
+            OtherTokens = tokens.Skip(1).ToArray() is [_, ..] others ? others : Array.Empty<string>(),
             MaxMessageBytes = reader.Size("max-message", 1 << 10, 64 << 20),
             MessageLimit = ReadLimit(reader.Section("rate-limit")),
             QueueBytes = reader.Size("queue", 1 << 10, 1 << 30),

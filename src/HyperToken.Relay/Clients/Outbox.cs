@@ -36,6 +36,8 @@ internal sealed class Outbox
     /// <summary>How many bytes wait at most.</summary>
     public long Bytes => _bytes + _rest.Length;
 
+    public long Dropped { get; private set; }
+
     /// <summary>Whether there is room for a frame of this length without dropping another.</summary>
     public bool HasRoomFor(int length) => _bytes + Math.Min(length + FrameCost, _maxBytes / 2) <= _maxBytes;
 
@@ -49,6 +51,7 @@ internal sealed class Outbox
                 return false;
 
             _counters.Dropped++;
+            Dropped++;
             if (!_broadcasts.TryDequeue(out var oldest))
                 return true;
 

@@ -39,13 +39,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     public RelayActor(RelayMemory memory)
     {
         _memory = memory;
-        var settings = memory.Settings.Relay with
-        {
-            MaxPayloadBytes = memory.Peer.Settings.Peer.Broadcast.MaxPayloadBytes,
-            MaxUnpackedBytes = Math.Max(memory.Settings.Relay.MaxUnpackedBytes, memory.Settings.MaxMessageBytes),
-            RateLimit = memory.Settings.MessageLimit is { } limit ? (limit.MaxMessages, limit.Window) : null,
-        };
-        _relay = new RelayComponent(memory.Peer.Id, settings, () => BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)))
+        _relay = new RelayComponent(memory.Peer.Id, CoreSettings, () => BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)))
         {
             TimeOrigin = memory.Clock.Origin,
         };
@@ -56,6 +50,13 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
+
+    private RelaySettings CoreSettings => _memory.Settings.Relay with
+    {
+        MaxPayloadBytes = _memory.Peer.Settings.Peer.Broadcast.MaxPayloadBytes,
+        MaxUnpackedBytes = Math.Max(_memory.Settings.Relay.MaxUnpackedBytes, _memory.Settings.MaxMessageBytes),
+        RateLimit = _memory.Settings.MessageLimit is { } limit ? (limit.MaxMessages, limit.Window) : null,
+    };
 
     public static Props Props(RelayMemory memory) =>
         Akka.Actor.Props.Create<RelayActor>(memory).WithDeploy(Deploy.Local).WithDispatcher(HyperTokenSettings.Dispatcher);
@@ -143,6 +144,12 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 _relay.Advance(_now, _output);
                 LookAround();
                 break;
+            case ListClients:
+                Sender.Tell(ClientsView.Of(_connections, _now));
+                break;
+            case Reloaded:
+                _relay.Reload(CoreSettings);
+                break;
             case Stop or Terminated:
                 CloseAll();
                 break;
@@ -196,6 +203,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         // Clients that wait come first, even if the news that the peer has caught up is still in the mailbox.
         GoOn();
         var connection = received.From;
+        connection.Traffic.OnReceived(received.Bytes);
         if (_output.IsBehind)
             _heldUp.Enqueue(received);
         else
@@ -302,6 +310,12 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
 
     /// <summary>A client has connected.</summary>
     internal sealed record Connected(ClientConnection Connection) : INoSerializationVerificationNeeded;
+
+    /// <summary>Answered with a <see cref="ClientsView"/>.</summary>
+    internal sealed record ListClients : INoSerializationVerificationNeeded;
+
+    /// <summary>The settings in the memory have changed.</summary>
+    internal sealed record Reloaded : INoSerializationVerificationNeeded;
 
     /// <summary>A message or a disconnection of a client. The relay handles those of one client in their order.</summary>
     internal interface IClientEvent : INoSerializationVerificationNeeded;

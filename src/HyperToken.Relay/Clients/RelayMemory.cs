@@ -14,8 +14,8 @@ internal sealed class RelayMemory
     /// <summary>The peer that connects the relay to its network.</summary>
     public HyperTokenPeer Peer { get; }
 
-    /// <summary>The settings of the relay.</summary>
-    public ClientSettings Settings { get; }
+    /// <summary>The settings of the relay. A client keeps the limits with which it has connected.</summary>
+    public ClientSettings Settings { get; set; }
 
     public PeerClock Clock { get; } = new();
 

@@ -14,10 +14,13 @@ public sealed class RelayQuery : IInspectionQuery
     public string Name => "relay";
 
     /// <inheritdoc />
-    public string Does => "its clients, the other relays, and what was counted of messages and connections";
+    public string Does => "its clients, the other relays, and what was counted of messages and connections; with 'clients', the busiest of these";
 
     /// <inheritdoc />
-    public Task<object> AnswerAsync(string argument, CancellationToken stop) => argument.Length == 0
-        ? Task.FromResult<object>(RelayView.Of(_relay))
-        : throw new InspectionException($"'{Name}' takes nothing more, and '{argument}' was given.");
+    public async Task<object> AnswerAsync(string argument, CancellationToken stop) => argument switch
+    {
+        "" => RelayView.Of(_relay),
+        "clients" => await _relay.ListClientsAsync().ConfigureAwait(false),
+        _ => throw new InspectionException($"'{Name}' takes nothing more but 'clients', and '{argument}' was given."),
+    };
 }

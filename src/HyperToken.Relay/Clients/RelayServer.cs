@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Akka.Event;
 using HyperToken.Overlay.Clients;
 using HyperToken.Relay.Overlay;
+using HyperToken.Seeds;
 using Microsoft.AspNetCore.Http;
 
 namespace HyperToken.Relay.Clients;
@@ -14,11 +15,14 @@ namespace HyperToken.Relay.Clients;
 public sealed class RelayServer : IAsyncDisposable
 {
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxIntroduction = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
     private readonly OverlayAcceptor _overlay = new(settings: null);
     private readonly StatusPages _status = new("relay");
     private readonly TaskCompletionSource<ClientRelay> _relay = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CertificateFiles? _certificate;
     private EdgeServer _server = null!;
+    private Task _introduced = Task.CompletedTask;
 
     private RelayServer(CertificateFiles? certificate) => _certificate = certificate;
 
@@ -61,10 +65,14 @@ public sealed class RelayServer : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(peer);
         var log = Logging.GetLogger(peer.Extension.System, typeof(RelayServer));
         _certificate?.Watch(peer.Contact.Address, message => log.Warning("{Message}", message));
+        peer.Certificate = _certificate is null ? null : _certificate.Dates;
         _overlay.Begin(peer);
         settings ??= new ClientSettings();
         var told = settings.Relay with { Address = RelayAddress.Of(settings.Relay, peer.Contact) };
         var relay = await ClientRelay.StartAsync(peer, settings with { Relay = told }).ConfigureAwait(false);
+        if (peer.Obstacle == SeedKeeper.NotTriedYet)
+            _introduced = HearOtherRelaysAsync(peer, told.HeartbeatInterval);
+
         _relay.SetResult(relay);
         return relay;
     }
@@ -76,6 +84,26 @@ public sealed class RelayServer : IAsyncDisposable
             await relay.DisposeAsync().ConfigureAwait(false);
 
         await _server.DisposeAsync().ConfigureAwait(false);
+    }
+
+    /// <inheritdoc cref="ClientRelay.Reload"/>
+    internal void Reload(ClientSettings settings, OverlayListenerSettings listener)
+    {
+        _overlay.Reload(listener);
+        Relay?.Reload(settings, listener);
+    }
+
+    /// <summary>
+    /// Ends when the peer has joined and the other relays have had time for a heartbeat. A client's welcome names them, and some clients
+    /// read no later news: they would know no way out when this relay stops.
+    /// </summary>
+    private static async Task HearOtherRelaysAsync(HyperTokenPeer peer, TimeSpan heartbeat)
+    {
+        using var limit = new CancellationTokenSource(MaxIntroduction);
+        while (peer.Obstacle == SeedKeeper.NotTriedYet && !limit.IsCancellationRequested)
+            await Task.Delay(LookEvery).ConfigureAwait(false);
+
+        await Task.Delay(1.25 * heartbeat, limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private void CountTurnedAway()
@@ -122,6 +150,7 @@ public sealed class RelayServer : IAsyncDisposable
         if (Relay is null)
             await Task.WhenAny(_relay.Task, Task.Delay(StartTimeout, context.RequestAborted)).ConfigureAwait(false);
 
+        await _introduced.ConfigureAwait(false);
         if (Relay is { } relay)
             await relay.Endpoint.AnswerAsync(context, isInline: true).ConfigureAwait(false);
         else

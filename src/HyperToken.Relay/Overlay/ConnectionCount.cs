@@ -7,15 +7,7 @@ internal sealed class ConnectionCount
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<IPAddress, int> _addresses = [];
-    private readonly int _most;
-    private readonly int _mostPerAddress;
     private int _count;
-
-    public ConnectionCount(int most, int mostPerAddress)
-    {
-        _most = most;
-        _mostPerAddress = mostPerAddress;
-    }
 
     /// <summary>Whether a new connection may stay.</summary>
     public enum Verdict
@@ -41,15 +33,15 @@ internal sealed class ConnectionCount
     }
 
     /// <summary>Counts a new connection, if there is room for it.</summary>
-    public Verdict Enter(IPAddress address)
+    public Verdict Enter(IPAddress address, int most, int mostPerAddress)
     {
         lock (_lock)
         {
-            if (_count >= _most)
+            if (_count >= most)
                 return Verdict.Full;
 
             var fromThere = _addresses.GetValueOrDefault(address);
-            if (fromThere >= _mostPerAddress)
+            if (fromThere >= mostPerAddress)
                 return Verdict.TooManyFromThere;
 
             _addresses[address] = fromThere + 1;

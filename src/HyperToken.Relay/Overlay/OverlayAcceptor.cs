@@ -20,6 +20,8 @@ internal sealed class OverlayAcceptor
         Peer = peer;
     }
 
+    public void Reload(OverlayListenerSettings settings) => _endpoint?.Settings = settings;
+
     public Task AcceptTlsAsync(ConnectionContext connection) => _endpoint?.AcceptTlsAsync(connection) ?? Task.CompletedTask;
 
     public Task AnswerAsync(HttpContext context)

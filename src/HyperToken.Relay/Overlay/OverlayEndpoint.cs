@@ -16,9 +16,8 @@ internal sealed class OverlayEndpoint
     private static readonly TimeSpan LastFrames = TimeSpan.FromSeconds(2);
 
     private readonly HyperTokenPeer _peer;
-    private readonly ConnectionCount _connections;
-    private readonly ConnectionCount _handshakes;
-    private readonly CallerAddress _callers;
+    private readonly ConnectionCount _connections = new();
+    private readonly ConnectionCount _handshakes = new();
 
     /// <exception cref="ArgumentException">The peer has no key.</exception>
     public OverlayEndpoint(HyperTokenPeer peer, OverlayListenerSettings? settings)
@@ -26,12 +25,11 @@ internal sealed class OverlayEndpoint
         if (peer.Keys is null)
             throw new ArgumentException("A peer that others reach over a network needs a key: PeerOptions.Keys or PeerOptions.Address.", nameof(peer));
 
-        settings ??= OverlayListenerSettings.Of(peer);
-        _peer = peer;
-        _connections = new ConnectionCount(settings.MaxConnections, settings.MaxConnectionsPerAddress);
-        _handshakes = new ConnectionCount(settings.MaxHandshakes, settings.MaxHandshakes);
-        _callers = new CallerAddress(settings.TrustedProxies);
+        (_peer, Settings) = (peer, settings ?? OverlayListenerSettings.Of(peer));
     }
+
+    /// <summary>The limits for the next connections.</summary>
+    public OverlayListenerSettings Settings { get; set; }
 
     /// <summary>Whether a request comes from a peer: to <see cref="OverlayListener.Path"/>, or to where a proxy has sent it instead.</summary>
     public static bool IsAskedFor(HttpContext context) => context.Request.Path == OverlayListener.Path || IsPeer(context);
@@ -49,7 +47,7 @@ internal sealed class OverlayEndpoint
             return;
         }
 
-        if (await AdmitAsync(_callers.Of(context), () => GreetAsync(context), link => EndAsync(link, context)).ConfigureAwait(false) is var (status, reason))
+        if (await AdmitAsync(new CallerAddress(Settings.TrustedProxies).Of(context), () => GreetAsync(context), link => EndAsync(link, context)).ConfigureAwait(false) is var (status, reason))
             await PlainAnswer.WriteAsync(context, status, reason).ConfigureAwait(false);
     }
 
@@ -61,7 +59,7 @@ internal sealed class OverlayEndpoint
     /// <summary>Runs a connection within the limits. Returns the status and the reason if it is refused.</summary>
     private async Task<(int Status, string Reason)?> AdmitAsync(IPAddress address, Func<Task<Greeted?>> greet, Func<Greeted, Task> hold)
     {
-        switch (_connections.Enter(address))
+        switch (_connections.Enter(address, Settings.MaxConnections, Settings.MaxConnectionsPerAddress))
         {
             case ConnectionCount.Verdict.Full:
                 _peer.Extension.Limits.Warn("hypertoken.listener.max-connections", "further peers are refused with 503");
@@ -73,7 +71,7 @@ internal sealed class OverlayEndpoint
 
         try
         {
-            if (_handshakes.Enter(IPAddress.None) != ConnectionCount.Verdict.Welcome)
+            if (_handshakes.Enter(IPAddress.None, Settings.MaxHandshakes, Settings.MaxHandshakes) != ConnectionCount.Verdict.Welcome)
             {
                 _peer.Extension.Limits.Warn("hypertoken.listener.max-handshakes", "further peers are refused with 503");
                 return (StatusCodes.Status503ServiceUnavailable, "Too many handshakes in progress.");

@@ -53,4 +53,7 @@ public sealed class OverlayListener : IAsyncDisposable
 
     /// <summary>Closes the port and every connection.</summary>
     public ValueTask DisposeAsync() => _server.DisposeAsync();
+
+    /// <summary>Has these limits count for the next connections.</summary>
+    internal void Reload(OverlayListenerSettings settings) => _acceptor.Reload(settings);
 }

@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using HyperToken.Inspection;
 using HyperToken.Links.Tls;
 
 namespace HyperToken.Relay;
@@ -56,6 +57,13 @@ internal sealed class CertificateFiles
 
             return _options;
         }
+    }
+
+    /// <summary>Describes the certificate that the next connection gets.</summary>
+    public CertificateDates Dates()
+    {
+        var certificate = Current.ServerCertificateContext!.TargetCertificate;
+        return new CertificateDates(_files.Path, certificate.NotBefore.ToUniversalTime(), certificate.NotAfter.ToUniversalTime());
     }
 
     /// <summary>Warns, now and later, of whatever makes others refuse the certificate, and of renewed files that cannot be used.</summary>

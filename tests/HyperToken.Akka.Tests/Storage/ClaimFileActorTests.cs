@@ -15,7 +15,7 @@ public sealed class ClaimFileActorTests : LiveTestKit
     private readonly Disk _disk = new();
     private readonly IActorRef _file;
 
-    public ClaimFileActorTests() => _file = Extension.System.ActorOf(ClaimFileActor.Props(_disk, "claims.db"));
+    public ClaimFileActorTests() => _file = Extension.System.ActorOf(ClaimFileActor.Props(_disk, "claims.db", new ClaimFileState()));
 
     [Fact]
     public async Task What_changes_while_the_disk_works_should_be_written_at_once_and_only_as_it_is_now()

@@ -64,6 +64,20 @@ public sealed class MissingPeersTests
         Assert.Empty(_missing.Find(new Dictionary<PeerId, NodeStatus>(), [Neighbour(2)], Instant.Zero));
     }
 
+    [Fact]
+    public void A_peer_that_has_said_goodbye_should_be_missing_only_if_it_comes_back_and_vanishes()
+    {
+        Find(minute: 0, (1, "north", 5));
+        _missing.Left(Neighbour(1), Instant.Zero);
+        _missing.Lost(Neighbour(1), Instant.Zero);
+        Assert.Empty(Find(minute: 1));
+        Assert.Equal("north", Assert.Single(_missing.Departed(Instant.Zero)).Name);
+
+        Find(minute: 2, (1, "north", 1));
+        Assert.Empty(_missing.Departed(Instant.Zero));
+        Assert.Single(Find(minute: 3));
+    }
+
     private static Contact Neighbour(ulong id) => new(PeerId.Derive(1, id), "ws://box.test/overlay");
 
     private IReadOnlyList<MissingPeer> Find(int minute, params (ulong Id, string Name, int UptimeMinutes)[] answers) => _missing.Find(

@@ -16,6 +16,7 @@ public sealed class DocumentedInstrumentsTests
         Assert.Equal(
             PeerCounterInstrument.All.Select(counter => $"`{counter.Name}` c `{counter.Unit}`")
                 .Concat(ReportInstrument.All.Select(Line))
+                .Concat(HostInstrument.All.Select(Line))
                 .Concat(RelayInstrument.All.Select(Line))
                 .Order(),
             documented.Order());
@@ -30,7 +31,9 @@ public sealed class DocumentedInstrumentsTests
         [
             .. PeerCounterInstrument.All.Select(counter => PrometheusName.OfMetric(counter.Name, counter.Unit, PrometheusType.Counter)),
             .. ReportInstrument.All.Select(NameOf),
+            .. HostInstrument.All.Select(NameOf),
             .. RelayInstrument.All.Select(NameOf),
+            "hypertoken_peer_id", "hypertoken_neighbour_id",
         ];
         var used = Regex.Matches(File.ReadAllText(Find(path)), @"(?<!\$labels\.)hypertoken_[a-z_]+").Select(match => match.Value).Distinct().ToArray();
 

@@ -39,6 +39,7 @@ internal static class PrometheusName
         null or "" => "",
         "1" => type == PrometheusType.Gauge ? "ratio" : "",
         "By" => "bytes",
+        "d" => "days",
         "s" => "seconds",
         "ms" => "milliseconds",
         "%" => "percent",

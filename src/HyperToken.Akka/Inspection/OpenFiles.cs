@@ -1,0 +1,39 @@
+using System.Runtime.InteropServices;
+
+namespace HyperToken.Inspection;
+
+/// <summary>Asks the system about the file descriptors of this process.</summary>
+internal static class OpenFiles
+{
+    private const int OnLinux = 7;
+    private const int OnMacOS = 8;
+
+    /// <summary>The number that are open; null where the system does not list them, or has no descriptor left for that.</summary>
+    public static int? Count()
+    {
+        try
+        {
+            return OperatingSystem.IsWindows() ? null : Directory.EnumerateFileSystemEntries(OperatingSystem.IsLinux() ? "/proc/self/fd" : "/dev/fd").Count();
+        }
+        catch (Exception hidden) when (hidden is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Asks every time, because an operator may raise the limit of a running process. Windows has none.</summary>
+    public static ulong? Limit()
+    {
+        if (!Environment.Is64BitProcess || !(OperatingSystem.IsLinux() || OperatingSystem.IsMacOS()))
+            return null;
+
+        return GetLimits(OperatingSystem.IsLinux() ? OnLinux : OnMacOS, out var limits) == 0 ? limits.Soft : null;
+    }
+
+    [DllImport("libc", EntryPoint = "getrlimit")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern int GetLimits(int resource, out Limits limits);
+
+    [StructLayout(LayoutKind.Sequential)]
+    private readonly record struct Limits(ulong Soft, ulong Hard);
+}

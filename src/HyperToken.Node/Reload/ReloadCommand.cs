@@ -1,0 +1,48 @@
+using System.CommandLine;
+using System.CommandLine.Help;
+using System.Text.Json;
+using HyperToken.Node.CommandLine;
+using HyperToken.Node.Inspect;
+using HyperToken.Node.Reporting;
+
+namespace HyperToken.Node.Reload;
+
+/// <summary>The verb <c>reload</c>: has a running peer or relay read its settings again.</summary>
+internal static class ReloadCommand
+{
+    private const string Help = """
+        The process reads the files of --config and of its secrets and tokens again. If anything in them is wrong, nothing changes.
+
+        These take effect at once: network-secret, allowed-peers, the admin token, akka.loglevel, everything in listener, and these in relay: client-token, allowed-origins, max-clients, max-clients-per-address, rate-limit, queue, stall-limit, keep-alive, ice. Links with a secret that is gone are closed. Clients stay connected, and keep the limits with which they came.
+
+        Every other change is listed as needing a restart. Options and environment variables still win over the file.
+
+        Exit code:
+          0  the settings were read
+          1  the process did not answer, or has refused them; one line on standard error says why
+          2  wrong usage; one line on standard error says what is wrong and how to fix it
+
+        Examples:
+          hypertoken relay --admin 127.0.0.1:9100 --config relay.conf --secret-file secret
+          hypertoken reload
+
+        """;
+
+    public static Command Create()
+    {
+        var (ask, url) = (new AskOptions(), AskOptions.Url());
+        var command = new Command("reload", "Has a running peer or relay read its secrets, tokens, limits and log level again.");
+        command.Arguments.Add(url);
+        ask.AddWithoutWatchTo(command);
+        command.SetAction(async (parsed, cancellation) =>
+        {
+            var settings = ask.Read(parsed, parsed.GetValue(url)!) with { Query = "reload", IsCommand = true, View = LinesOf };
+            using var signals = StopSignals.OrClosedOutput(cancellation);
+            return await new InspectRun(settings, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error).RunAsync(signals.Token);
+        });
+        command.Options.Add(new HelpOption { Action = new VerbHelp(Help) });
+        return command;
+    }
+
+    private static IEnumerable<string> LinesOf(JsonElement answer) => answer.Deserialize<ReloadedEvent>(JsonSerializerOptions.Web)!.ToLines().Select(Printable.Of);
+}

@@ -1,0 +1,123 @@
+using Akka.Configuration;
+using Akka.Configuration.Hocon;
+using HyperToken.Configuration;
+using HyperToken.Inspection;
+using HyperToken.Node.Logs;
+using HyperToken.Node.Peer;
+using HyperToken.Node.Reporting;
+using HyperToken.Relay.Admin;
+using HyperToken.Relay.Clients;
+using HyperToken.Relay.Overlay;
+
+namespace HyperToken.Node.Reload;
+
+/// <summary>Reads the settings of a running peer or relay again, and applies those that can change. It checks all of them before it applies any.</summary>
+/// <param name="started">The settings with which the process has started.</param>
+/// <param name="peer">Its peer.</param>
+/// <param name="applyLimits">Gives its server the limits for clients and for other peers.</param>
+/// <param name="output">Standard output.</param>
+internal sealed class Reloader(PeerSettings started, HyperTokenPeer peer, Action<ClientSettings, OverlayListenerSettings> applyLimits, EventWriter output) : IAdminCommand
+{
+    private const string Secret = "hypertoken.network-secret", AllowedPeers = "hypertoken.allowed-peers", AdminToken = "--admin-token-file";
+
+    private static readonly string[] Reloadable =
+    [
+        Secret, AllowedPeers, AdminToken, LogLevelOption.Setting, "hypertoken.listener",
+        .. "client-token allowed-origins max-clients max-clients-per-address rate-limit queue stall-limit keep-alive ice".Split(' ').Select(name => $"hypertoken.relay.{name}"),
+    ];
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<string, string> _inEffect = ValuesOf(started);
+
+    public string Name => "reload";
+
+    public string Does => "reads the settings again";
+
+    /// <summary>The endpoint through which it is called.</summary>
+    public AdminServer? Admin { get; set; }
+
+    /// <remarks>On another thread, so that the endpoint can give up on a file that does not answer.</remarks>
+    public Task<object> AnswerAsync(string argument, CancellationToken stop) => Task.Run<object>(Reload, stop);
+
+    private ReloadedEvent Reload()
+    {
+        try
+        {
+            lock (_lock)
+                return Apply(started.ReadAgain());
+        }
+        catch (Exception wrong) when (wrong is UsageException or HyperTokenConfigurationException or AdminSettingsException)
+        {
+            output.Report(new ErrorEvent($"the settings were not reloaded: {wrong.Message}"));
+            throw new InspectionException($"nothing has changed, because {wrong.Message}");
+        }
+    }
+
+    private ReloadedEvent Apply(PeerSettings read)
+    {
+        var (network, clients, listener) = (HyperTokenSettings.Create(read.Config), ClientSettings.Create(read.Config), OverlayListenerSettings.Create(read.Config));
+        var values = ValuesOf(read);
+        var changed = values.Keys.Union(_inEffect.Keys).Where(name => values.GetValueOrDefault(name) != _inEffect.GetValueOrDefault(name)).Order(StringComparer.Ordinal).ToArray();
+
+        // A peer decides at its start whom it lets read its log, by whether its network is open to everybody.
+        var keepsPrivacy = IsPrivate(network) == IsPrivate(peer.Settings);
+        var applied = changed.Where(name => IsReloadable(name) && (keepsPrivacy || name is not (Secret or AllowedPeers))).ToArray();
+        if (keepsPrivacy)
+            peer.ReloadAdmission(network);
+
+        applyLimits(clients, listener);
+        Admin?.Reload(read.Admin!);
+        LogLevelOption.Change(peer.Extension.System, read.LogLevel);
+        foreach (var name in applied)
+            _inEffect[name] = values[name];
+
+        var result = new ReloadedEvent(applied, [.. changed.Except(applied)]);
+        output.Report(result);
+        return result;
+    }
+
+    private static bool IsPrivate(HyperTokenSettings settings) => settings.NetworkSecret is not null || settings.AllowedPeers.Count > 0;
+
+    private static bool IsReloadable(string name) => Reloadable.Any(known => name == known || name.StartsWith($"{known}.", StringComparison.Ordinal));
+
+    /// <summary>Lists all settings, so that one which returns to its default counts as changed too.</summary>
+    private static Dictionary<string, string> ValuesOf(PeerSettings settings)
+    {
+        var values = new Dictionary<string, string>
+        {
+            [LogLevelOption.Setting] = settings.LogLevel,
+            [AdminToken] = string.Join(' ', [settings.Admin?.Token, .. settings.Admin?.OtherTokens ?? []]),
+        };
+        foreach (var config in (Config[])[settings.Config, HyperTokenSettings.DefaultConfig, ClientSettings.DefaultConfig])
+        {
+            for (var layer = config; layer is not null; layer = layer.Fallback)
+                Add(layer.Root?.GetObject()?.Items ?? [], "");
+        }
+
+        // It only repeats the level.
+        values.Remove("akka.stdout-loglevel");
+        return values;
+
+        void Add(Dictionary<string, HoconValue> section, string prefix)
+        {
+            foreach (var (name, value) in section)
+            {
+                if (value.GetObject() is { } inner)
+                    Add(inner.Items, $"{prefix}{name}.");
+                else
+                    values.TryAdd(prefix + name, value.ToString());
+            }
+        }
+    }
+}
+
+/// <summary>The process has read its settings again. It names those that differ, never their values.</summary>
+internal sealed record ReloadedEvent(IReadOnlyList<string> Applied, IReadOnlyList<string> NeedRestart) : ProgramEvent("reloaded")
+{
+    public override IEnumerable<string> ToLines()
+    {
+        yield return Applied.Count > 0 ? $"reloaded: {string.Join(", ", Applied)}" : "reloaded: no setting in effect has changed";
+        if (NeedRestart.Count > 0)
+            yield return $"needs a restart: {string.Join(", ", NeedRestart)}";
+    }
+}

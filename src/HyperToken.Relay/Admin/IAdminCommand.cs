@@ -1,0 +1,6 @@
+using HyperToken.Inspection;
+
+namespace HyperToken.Relay.Admin;
+
+/// <summary>A request to an admin endpoint that changes the process. It needs <c>POST</c>, so that no crawler or preview of a link starts it.</summary>
+internal interface IAdminCommand : IInspectionQuery;

@@ -1,0 +1,114 @@
+using System.Net.WebSockets;
+using System.Text.Json;
+using HyperToken.Tests.Shared;
+
+namespace HyperToken.Node.Tests;
+
+/// <summary>The verb <c>reload</c>, with processes that reach each other over sockets.</summary>
+[Trait("Category", "Slow")]
+public sealed class ReloadTests
+{
+    private const string Old = "the-old-secret-0123456789", New = "the-new-secret-0123456789";
+
+    [Fact]
+    public async Task A_secret_should_change_in_three_steps_and_shut_out_a_linked_peer_that_has_only_the_old_one()
+    {
+        using var secret = new TemporaryFile(Old);
+        using var first = await Running.StartAsync("peer", "--secret-file", secret.Path, "--name", "first");
+        using var second = await Running.StartAsync("peer", "--secret-file", secret.Path, "--name", "second", "--join", first.Address);
+        using var leaked = await Running.StartAsync("peer", "--secret-file", secret.Path, "--name", "leaked", "--join", first.Address);
+        await first.StatusShowsAsync("3 peers, in one piece");
+
+        await StepAsync($"{Old}\r\n{New}\r\n");
+        Assert.Matches(@"secrets (\w{8}), \w{8}: first, second\s+secrets \1: leaked", await first.AskAsync("status"));
+        await StepAsync($"{New}\n{Old}");
+        await StepAsync(New);
+        await leaked.Process.ShowsAsync("do not have the same secret");
+        await first.StatusShowsAsync("2 peers, ");
+        await first.StatusShowsAsync("which uses another network secret");
+        await second.Process.Input.WriteLineAsync("only for members");
+        await first.Process.ShowsAsync("only for members");
+        Assert.DoesNotContain("only for members", leaked.Process.Output);
+
+        await second.Process.SignalAsync("TERM");
+        await first.StatusShowsAsync("left: second");
+        Assert.DoesNotContain("missing: second", await first.AskAsync("status"));
+
+        async Task StepAsync(string lines)
+        {
+            await File.WriteAllTextAsync(secret.Path, lines);
+            foreach (var peer in (Running[])[first, second])
+                Assert.Equal("reloaded: hypertoken.network-secret", await peer.AskAsync("reload"));
+        }
+    }
+
+    [Fact]
+    public async Task A_relay_should_take_new_tokens_limits_and_log_levels_and_keep_its_clients()
+    {
+        using var token = new TemporaryFile(Old);
+        using var config = new TemporaryFile("akka.loglevel = warning");
+        using var relay = await Running.StartAsync("relay", "--client-token-file", token.Path, "--config", config.Path);
+        using var early = await ConnectAsync(Old);
+        await Assert.ThrowsAsync<WebSocketException>(() => ConnectAsync(New));
+
+        await File.WriteAllTextAsync(token.Path, $"{New}\n{Old}");
+        await File.WriteAllTextAsync(config.Path, "hypertoken.relay.max-clients = many");
+        Assert.Contains("nothing has changed, because hypertoken.relay.max-clients", await relay.AskAsync("reload"));
+        await Assert.ThrowsAsync<WebSocketException>(() => ConnectAsync(New));
+        Assert.DoesNotContain("\"event\":\"log\"", relay.Process.Output);
+
+        await File.WriteAllTextAsync(config.Path, "akka.loglevel = debug, hypertoken { relay.max-clients = 3, kademlia.k = 8 }");
+        Assert.Equal(
+            ["reloaded: akka.loglevel, hypertoken.relay.client-token, hypertoken.relay.max-clients", "needs a restart: hypertoken.kademlia.k"],
+            (await relay.AskAsync("reload")).Split(Environment.NewLine));
+        using var withNew = await ConnectAsync(New);
+        using var withOld = await ConnectAsync(Old);
+        Assert.Contains("503", (await Assert.ThrowsAsync<WebSocketException>(() => ConnectAsync(New))).Message);
+
+        await early.SendAsync("""{"type":"hello"}"""u8.ToArray(), WebSocketMessageType.Text, endOfMessage: true, default);
+        await relay.StatusShowsAsync(" 16 B ", "--clients");
+        Assert.StartsWith("3 clients, the busiest first", await relay.AskAsync("status", "--clients"));
+        withOld.Abort();
+        await relay.Process.ShowsAsync("\"level\":\"debug\",");
+        Assert.Equal("", relay.Process.Error);
+
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        Assert.Equal(405, (int)(await http.GetAsync(new Uri($"{relay.Admin}admin/reload"))).StatusCode);
+
+        async Task<ClientWebSocket> ConnectAsync(string brought)
+        {
+            var client = new ClientWebSocket { Options = { Proxy = null } };
+            await client.ConnectAsync(new Uri($"{relay.Ready.GetProperty("clients")}?token={brought}"), default);
+            await client.ReceiveAsync(new byte[4096], default);
+            return client;
+        }
+    }
+
+    /// <summary>A peer or relay with an admin endpoint.</summary>
+    private sealed record Running(NodeProcess Process, JsonElement Ready) : IDisposable
+    {
+        public string Address => Ready.GetProperty("address").GetString()!;
+
+        public string Admin => Ready.GetProperty("admin").GetString()!;
+
+        public static async Task<Running> StartAsync(params string[] arguments)
+        {
+            var process = NodeProcess.Start([.. arguments, "--listen", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--log-json"]);
+            await process.ShowsAsync("\"event\":\"ready\"");
+            return new Running(process, process.Events.First(happened => happened.GetProperty("event").GetString() == "ready"));
+        }
+
+        /// <summary>Returns the output of a verb, and its errors.</summary>
+        public async Task<string> AskAsync(string verb, params string[] options)
+        {
+            using var said = new StringWriter();
+            await HyperTokenCommandLine.RunAsync([verb, Admin, .. options], said, said);
+            return said.ToString().Trim();
+        }
+
+        public Task StatusShowsAsync(string text, params string[] options) =>
+            Patience.UntilAsync(async () => (await AskAsync("status", options)).Contains(text, StringComparison.Ordinal), $"status shows '{text}'");
+
+        public void Dispose() => Process.Dispose();
+    }
+}
