@@ -44,7 +44,7 @@ internal static class HyperTokenCommandLine
         string[] args, TextWriter output, TextWriter error, SimulationRunner? simulator = null, FaultSearcher? searcher = null)
     {
         var root = Create(
-            simulator ?? ((options, progress, stop) => new GossipSimulator(options).Run(progress, stop)),
+            simulator,
             searcher ?? ((options, count, firstSeed, progress, stop) => new FaultSearch(options).Run(count, firstSeed, progress, stop)));
         var variables = new EnvironmentOptions(Environment.GetEnvironmentVariables(), error);
         var parsed = variables.Parse(root, args);
@@ -85,7 +85,7 @@ internal static class HyperTokenCommandLine
         }
     }
 
-    private static RootCommand Create(SimulationRunner simulator, FaultSearcher searcher)
+    private static RootCommand Create(SimulationRunner? simulator, FaultSearcher searcher)
     {
         var root = new RootCommand("HyperToken is a peer-to-peer overlay: any peer finds any other, and a broadcast reaches everybody without a central server.")
         {

@@ -1,3 +1,4 @@
+using HyperToken.Simulation.Batches;
 using HyperToken.Simulation.Options;
 using HyperToken.Simulation.Reports;
 using HyperToken.Simulation.Results;
@@ -5,21 +6,27 @@ using HyperToken.Simulation.Results;
 namespace HyperToken.Simulation;
 
 /// <summary>
-/// Runs several simulations one after another and formats their results as a table. It corresponds to runSimulationBatch and
+/// Runs several simulations and formats their results as a table. It corresponds to runSimulationBatch and
 /// formatResultsTable of the original design.
 /// </summary>
 public static class SimulationBatch
 {
-    /// <summary>Runs the simulations in order, or until stopped. The last result may then be partial.</summary>
+    /// <summary>
+    /// Runs the simulations, several at a time if <see cref="SimulationOptions.Threads"/> and the memory allow it. The results are in the order of the
+    /// options, and the same as those of single runs. If the batch is stopped, the last ones are missing or partial.
+    /// </summary>
     /// <param name="options">The options of each simulation. All of them are checked before the first one runs.</param>
     /// <param name="progress">Receives the progress a few times a second.</param>
     /// <param name="stop">Stops the batch early.</param>
     /// <exception cref="SimulationOptionsException">An option is invalid.</exception>
     public static IReadOnlyList<SimulationResult> RunSimulationBatch(
         IReadOnlyList<SimulationOptions> options, IProgress<SimulationBatchProgress>? progress = null, CancellationToken stop = default)
-        => RunSimulationBatch(options, static (one, told, ended) => new GossipSimulator(one).Run(told, ended), progress, stop);
+    {
+        Check(options);
+        return new BatchRun(options, MemoryNeed.Available(), progress).Run(stop);
+    }
 
-    /// <summary>Runs the simulations with another implementation of a single run.</summary>
+    /// <summary>Runs the simulations one after another, with another implementation of a single run.</summary>
     /// <param name="options">The options of each simulation. All of them are checked before the first one runs.</param>
     /// <param name="runner">Runs one simulation.</param>
     /// <param name="progress">Receives the progress a few times a second.</param>
@@ -31,11 +38,8 @@ public static class SimulationBatch
         IProgress<SimulationBatchProgress>? progress = null,
         CancellationToken stop = default)
     {
-        ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(runner);
-        foreach (var one in options)
-            SimulationOptionsValidator.Check(one);
-
+        Check(options);
         var results = new List<SimulationResult>();
         for (var i = 0; i < options.Count && !stop.IsCancellationRequested; i++)
             results.Add(runner(options[i], progress is null ? null : new OneRun(i + 1, options, progress), stop));
@@ -45,6 +49,13 @@ public static class SimulationBatch
 
     /// <summary>Formats the results as a table with one line each.</summary>
     public static string FormatResultsTable(IReadOnlyList<SimulationResult> results) => ResultsTable.Format(results);
+
+    private static void Check(IReadOnlyList<SimulationOptions> options)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        foreach (var one in options)
+            SimulationOptionsValidator.Check(one);
+    }
 
     private sealed class OneRun(int run, IReadOnlyList<SimulationOptions> options, IProgress<SimulationBatchProgress> batch)
         : IProgress<SimulationProgress>

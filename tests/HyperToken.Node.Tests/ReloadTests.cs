@@ -1,6 +1,5 @@
 using System.Net.WebSockets;
 using System.Text.Json;
-using HyperToken.Tests.Shared;
 
 namespace HyperToken.Node.Tests;
 

@@ -12,7 +12,7 @@ namespace HyperToken.Node.Simulate;
 /// <summary>The verb <c>simulate</c>: reads its options and runs it.</summary>
 internal sealed class SimulateCommand
 {
-    private readonly SimulationRunner _simulator;
+    private readonly SimulationRunner? _simulator;
     private readonly FaultSearcher _searcher;
     private readonly IReadOnlyList<KeyValuePair<SimulationSetting, Option<string?>>> _settings =
         [.. SimulationSettings.All.Select(setting => KeyValuePair.Create(setting, OptionOf(setting)))];
@@ -29,6 +29,12 @@ internal sealed class SimulateCommand
         HelpName = "DIR",
     };
 
+    private readonly Option<string?> _report = new("--report")
+    {
+        Description = "Write one web page with the question, the tables, the plots and this command",
+        HelpName = "FILE.html",
+    };
+
     private readonly Option<bool> _csv = new("--csv") { Description = "Write comma-separated values to standard output, and nothing else" };
     private readonly Option<bool> _decimalComma = new("--decimal-comma") { Description = "With --csv: write 80,987 for 80.987, and semicolons between the values, as spreadsheets in much of Europe expect" };
     private readonly Option<bool> _json = new("--json") { Description = "Write a JSON array to standard output, and nothing else" };
@@ -38,11 +44,11 @@ internal sealed class SimulateCommand
     private readonly Option<int?> _search = NumberOption.Of(
         "--search", "Search for faults instead: run N random scenarios and check that the protocol keeps its promises in each", 1, SearchSettings.MaxSeeds);
 
-    private SimulateCommand(SimulationRunner simulator, FaultSearcher searcher) => (_simulator, _searcher) = (simulator, searcher);
+    private SimulateCommand(SimulationRunner? simulator, FaultSearcher searcher) => (_simulator, _searcher) = (simulator, searcher);
 
-    private IReadOnlyList<Option> OutputOptions => [_scenario, _seeds, _plot, _csv, _decimalComma, _json];
+    private IReadOnlyList<Option> OutputOptions => [_scenario, _seeds, _plot, _report, _csv, _decimalComma, _json];
 
-    public static Command Create(SimulationRunner simulator, FaultSearcher searcher)
+    public static Command Create(SimulationRunner? simulator, FaultSearcher searcher)
     {
         var simulate = new SimulateCommand(simulator, searcher);
         var command = new Command(
@@ -94,8 +100,9 @@ internal sealed class SimulateCommand
             throw new UsageException("--json and --csv cannot both be written to standard output; give one of them.");
 
         var format = json ? OutputFormat.Json : decimalComma ? OutputFormat.CsvWithDecimalComma : csv ? OutputFormat.Csv : OutputFormat.Tables;
-        var plots = parsed.GetValue(_plot) is { } path ? new PlotFolder(path) : null;
-        return SimulateSettings.Compose(parsed.GetValue(_scenario), WithSeeds([.. Given(parsed)], parsed.GetValue(_seeds)), format, plots);
+        var plots = parsed.GetValue(_plot) is { } path ? new ResultFolder(path, $"--plot {path}") : null;
+        var settings = SimulateSettings.Compose(parsed.GetValue(_scenario), WithSeeds([.. Given(parsed)], parsed.GetValue(_seeds)), format, plots);
+        return parsed.GetValue(_report) is { } report ? settings with { Report = ReportFile.Of(report, parsed.Tokens.Select(token => token.Value)) } : settings;
     }
 
     /// <summary>Writes out the random seeds that were only counted.</summary>

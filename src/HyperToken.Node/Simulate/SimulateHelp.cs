@@ -32,7 +32,7 @@ internal sealed class SimulateHelp(IReadOnlyList<Option> outputOptions, Option s
         {{Rows(outputOptions.Select(Row))}}
 
         Several values:
-          Give an option several values, separated by commas, and every combination makes a run: --crash 0,0.1,0.3 --seeds 5. Tables, CSV and JSON name the values, and plots have them on their horizontal axis, with random seeds averaged. --latency, --partition, --churn and options without a value take lists in scenario files only.
+          Give an option several values, separated by commas, and every combination makes a run: --crash 0,0.1,0.3 --seeds 5. Tables, CSV and JSON name the values, and plots have them on their horizontal axis, with random seeds averaged. --latency, --partition, --churn and options without a value take lists in scenario files only. Runs use the cores side by side, and those that differ only in what follows the joining share one network.
 
         Fault search:
         {{Rows([Row(search)])}}
@@ -50,11 +50,11 @@ internal sealed class SimulateHelp(IReadOnlyList<Option> outputOptions, Option s
             {{string.Join(" ", BuiltInScenarios.Names)}}
 
         Output:
-          Tables, JSON or CSV go to standard output after the last run; progress and errors go to standard error. Ctrl-C ends the current run early; what has been measured is printed, and the unfinished run is marked.
+          Tables, JSON or CSV go to standard output after the last run; progress and errors go to standard error. Ctrl-C ends the current runs early; what has been measured is printed, and unfinished runs are marked.
 
         Exit code:
           0    every run was finished; a search found nothing
-          1    a limit of a scenario was broken, a plot could not be written, or a search found something
+          1    a limit of a scenario was broken, a plot or the report could not be written, or a search found something
           2    wrong usage; one line on standard error says what is wrong and how to fix it
           130  stopped by Ctrl-C
 
@@ -71,6 +71,8 @@ internal sealed class SimulateHelp(IReadOnlyList<Option> outputOptions, Option s
             hypertoken simulate --peers 10000 --crash 0.5
           More and more crashes, as plots:
             hypertoken simulate --crash 0,0.1,0.3,0.5 --seeds 5 --plot plots
+          The same as a page to send around:
+            hypertoken simulate --crash 0,0.1,0.3,0.5 --report crashes.html
           Half the peers are cut off from the first second to the sixth:
             hypertoken simulate --peers 2000 --partition 0.5@1000+5000
           Lookups while half the table entries are dead:

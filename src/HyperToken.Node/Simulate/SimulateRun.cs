@@ -9,21 +9,24 @@ using HyperToken.Simulation.Scenarios;
 
 namespace HyperToken.Node.Simulate;
 
-/// <summary>One run of <c>simulate</c>: makes the runs, prints their results and draws plots.</summary>
+/// <summary>One run of <c>simulate</c>: makes the runs, prints their results, and writes plots and the report.</summary>
 internal sealed class SimulateRun(
-    SimulateSettings settings, SimulationRunner simulator, IRunProgress progress, TextWriter output, TextWriter error)
+    SimulateSettings settings, SimulationRunner? simulator, IRunProgress progress, TextWriter output, TextWriter error)
 {
     /// <summary>Makes all runs, or those before <paramref name="stop"/>, and prints the results.</summary>
     /// <returns>An <see cref="ExitCode"/>.</returns>
-    /// <exception cref="UsageException">Plots cannot be written.</exception>
+    /// <exception cref="UsageException">Plots or the report cannot be written.</exception>
     public int Run(CancellationToken stop)
     {
         settings.Plots?.Prepare();
+        settings.Report?.Folder.Prepare();
         var results = Simulate(stop);
         output.Write(Format(results));
         output.Flush();
-        var isDrawn = settings.Plots is null || TryDraw(settings.Plots, results);
-        var isKept = IsKept(results);
+        var check = new ExpectationCheck(settings.Runs, results);
+        var isDrawn = settings.Plots is not { } plots || TryWrite("plots", () => Draw(plots, results));
+        var isReported = settings.Report is not { } report || TryWrite("the report", () => Write(report, results, check));
+        var isKept = IsKept(check);
         var done = results.Count(result => !result.IsPartial);
         if (done < settings.Runs.Count)
         {
@@ -31,15 +34,14 @@ internal sealed class SimulateRun(
             return ExitCode.Interrupted;
         }
 
-        return isDrawn && isKept ? ExitCode.Success : ExitCode.Failure;
+        return isDrawn && isReported && isKept ? ExitCode.Success : ExitCode.Failure;
     }
 
     private IReadOnlyList<SimulationOptions> Options => [.. settings.Runs.Select(run => run.Options)];
 
     /// <summary>Reports which limits of the scenario were broken.</summary>
-    private bool IsKept(IReadOnlyList<SimulationResult> results)
+    private bool IsKept(ExpectationCheck check)
     {
-        var check = new ExpectationCheck(settings.Runs, results);
         foreach (var broken in check.Broken)
             error.WriteLine($"broken: {broken}");
         if (check.Checked > 0)
@@ -52,7 +54,7 @@ internal sealed class SimulateRun(
     {
         try
         {
-            var results = SimulationBatch.RunSimulationBatch(Options, simulator, progress, stop);
+            var results = simulator is null ? SimulationBatch.RunSimulationBatch(Options, progress, stop) : SimulationBatch.RunSimulationBatch(Options, simulator, progress, stop);
             var swept = Sweep.Of(settings.Runs);
             return [.. results.Select((result, i) => result with { Case = settings.Runs[i].Case, Swept = Sweep.ValuesOf(settings.Runs[i], swept) })];
         }
@@ -71,19 +73,29 @@ internal sealed class SimulateRun(
         _ => $"{(settings.Title is null ? "" : $"{settings.Title}\n\n")}{SimulationReport.Format(Options, results)}",
     };
 
-    private bool TryDraw(PlotFolder folder, IReadOnlyList<SimulationResult> results)
+    private void Draw(ResultFolder folder, IReadOnlyList<SimulationResult> results)
+    {
+        var drawings = ResultPlots.Draw(results).Select(svg => KeyValuePair.Create(svg.Key, Encoding.UTF8.GetBytes(svg.Value)));
+        foreach (var (name, content) in drawings.Concat(ResultPlots.DrawPdf(results)))
+            error.WriteLine($"plot: {folder.Write(name, content)}");
+    }
+
+    private void Write(ReportFile file, IReadOnlyList<SimulationResult> results, ExpectationCheck check)
+    {
+        var page = new HtmlReport(settings.Title, file.Command, Engine.Version).Format(Options, results, check.Broken.Select(limit => $"{limit}"));
+        error.WriteLine($"report: {file.Folder.Write(file.Name, Encoding.UTF8.GetBytes(page))}");
+    }
+
+    private bool TryWrite(string what, Action write)
     {
         try
         {
-            var drawings = ResultPlots.Draw(results).Select(svg => KeyValuePair.Create(svg.Key, Encoding.UTF8.GetBytes(svg.Value)));
-            foreach (var (name, content) in drawings.Concat(ResultPlots.DrawPdf(results)))
-                error.WriteLine($"plot: {folder.Write(name, content)}");
-
+            write();
             return true;
         }
         catch (Exception unwritable) when (unwritable is IOException or UnauthorizedAccessException)
         {
-            error.WriteLine($"hypertoken: plots cannot be written: {unwritable.Message}");
+            error.WriteLine($"hypertoken: {what} cannot be written: {unwritable.Message}");
             return false;
         }
     }

@@ -20,7 +20,10 @@ internal sealed record SimulateSettings
     public required OutputFormat Format { get; init; }
 
     /// <summary>The folder for plots; null for no plots.</summary>
-    public PlotFolder? Plots { get; init; }
+    public ResultFolder? Plots { get; init; }
+
+    /// <summary>The file for the report; null for none.</summary>
+    public ReportFile? Report { get; init; }
 
     /// <summary>Combines the command line and the scenario; the command line takes precedence.</summary>
     /// <param name="scenario">The name or path of a scenario; null to run what the command line describes.</param>
@@ -29,7 +32,7 @@ internal sealed record SimulateSettings
     /// <param name="plots">The folder for plots; null for no plots.</param>
     /// <exception cref="UsageException">A value is not allowed, values do not go together, or the scenario is wrong.</exception>
     public static SimulateSettings Compose(
-        string? scenario, IEnumerable<KeyValuePair<SimulationSetting, string>> given, OutputFormat format, PlotFolder? plots)
+        string? scenario, IEnumerable<KeyValuePair<SimulationSetting, string>> given, OutputFormat format, ResultFolder? plots)
     {
         try
         {

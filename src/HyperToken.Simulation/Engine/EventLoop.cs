@@ -28,22 +28,28 @@ internal sealed class EventLoop
     /// <summary>The real time spent on processing events.</summary>
     public TimeSpan Elapsed => _clock.Elapsed;
 
+    /// <summary>Returns the number of simulations that share the cores at the moment. The loop takes its part of them.</summary>
+    public Func<int> Sharers { get; set; } = static () => 1;
+
+    private int Threads => Math.Max(1, _workers.Length / Sharers());
+
     /// <summary>Sets a later start time. Call this before scheduling anything.</summary>
     public void StartAt(Instant time) => _window = (time.Micros + _windowMicros - 1) / _windowMicros;
 
     /// <summary>Processes windows until the condition holds. It is checked between windows.</summary>
     public void RunUntil(Func<bool> isOver)
     {
-        if (isOver())
-            return;
-
         _clock.Start();
         try
         {
-            if (_workers.Length == 1)
-                RunAlone(isOver);
-            else
-                RunTogether(isOver);
+            for (var isDone = isOver(); !isDone;)
+            {
+                var threads = Threads;
+                if (threads == 1)
+                    RunAlone(() => (isDone = isOver()) || Threads != threads);
+                else
+                    RunTogether(threads, () => (isDone = isOver()) || Threads != threads);
+            }
         }
         finally
         {
@@ -61,7 +67,7 @@ internal sealed class EventLoop
             Prepare();
             try
             {
-                _workers[0].Process();
+                Process(thread: 0, threads: 1);
             }
             catch (Exception defect)
             {
@@ -73,13 +79,13 @@ internal sealed class EventLoop
         while (!isOver());
     }
 
-    private void RunTogether(Func<bool> isOver)
+    private void RunTogether(int count, Func<bool> isOver)
     {
         var isDone = false;
         Exception? defect = null;
         ExceptionDispatchInfo? interruption = null;
         Prepare();
-        using var barrier = new Barrier(_workers.Length, _ =>
+        using var barrier = new Barrier(count, _ =>
         {
             _window++;
             isDone = defect is not null || IsOver();
@@ -87,11 +93,11 @@ internal sealed class EventLoop
                 Prepare();
         });
 
-        var threads = _workers.Skip(1).Select(worker => new Thread(() => Work(worker)) { IsBackground = true, Name = "simulation" }).ToArray();
+        var threads = Enumerable.Range(1, count - 1).Select(number => new Thread(() => Work(number)) { IsBackground = true, Name = "simulation" }).ToArray();
         foreach (var thread in threads)
             thread.Start();
 
-        Work(_workers[0]);
+        Work(0);
         foreach (var thread in threads)
             thread.Join();
 
@@ -113,13 +119,13 @@ internal sealed class EventLoop
             }
         }
 
-        void Work(Worker worker)
+        void Work(int number)
         {
             while (!Volatile.Read(ref isDone))
             {
                 try
                 {
-                    worker.Process();
+                    Process(number, count);
                 }
                 catch (Exception thrown)
                 {
@@ -129,6 +135,12 @@ internal sealed class EventLoop
                 barrier.SignalAndWait();
             }
         }
+    }
+
+    private void Process(int thread, int threads)
+    {
+        for (var i = thread; i < _workers.Length; i += threads)
+            _workers[i].Process();
     }
 
     private void Prepare()

@@ -48,37 +48,48 @@ internal sealed class LogNormalDistribution : ILatencyDistribution
 }
 
 /// <summary>
-/// The distribution for <see cref="RegionLatency"/>. Links between the same two regions vary by up to 10 % in either direction.
+/// The distribution for a matrix. Peers live in random regions, and links between the same two vary by up to 10 % in either direction. If
+/// the matrix has a row for every peer, its figures are those of the links.
 /// </summary>
 internal sealed class RegionDistribution : ILatencyDistribution
 {
     private readonly ulong _seed;
-    private readonly long[,] _micros;
-    private readonly int _regions;
+    private readonly int[,] _micros;
+    private readonly bool _isOfHosts;
 
     public RegionDistribution(RegionLatency options, ulong seed)
+        : this(MicrosOf(options), seed, isOfHosts: false)
     {
-        _seed = seed ^ Draw.Salt("region");
-        _regions = options.Regions.Count;
-        _micros = new long[_regions, _regions];
-        MinMicros = long.MaxValue;
-        for (var row = 0; row < _regions; row++)
-        {
-            for (var column = 0; column < _regions; column++)
-            {
-                _micros[row, column] = (long)(options.Milliseconds[row][column] * 1000);
-                MinMicros = Math.Min(MinMicros, Math.Max(1_000, _micros[row, column] * 9 / 10));
-            }
-        }
+    }
+
+    public RegionDistribution(int[,] micros, ulong seed, bool isOfHosts)
+    {
+        (_seed, _micros, _isOfHosts) = (seed ^ Draw.Salt("region"), micros, isOfHosts);
+        MinMicros = Math.Max(1_000, micros.Cast<int>().Min() * 9L / 10);
     }
 
     public long MinMicros { get; }
 
     public long Micros(int sender, int receiver, ulong bits)
     {
-        var middle = _micros[RegionOf(sender), RegionOf(receiver)];
+        if (_isOfHosts)
+            return _micros[sender, receiver];
+
+        long middle = _micros[RegionOf(sender), RegionOf(receiver)];
         return Math.Max(1_000, (middle * 9 / 10) + Draw.Below(bits, (middle / 5) + 1));
     }
 
-    private int RegionOf(int peer) => (int)Draw.Below(Draw.Bits(_seed, (ulong)peer, 0), _regions);
+    private static int[,] MicrosOf(RegionLatency options)
+    {
+        var micros = new int[options.Regions.Count, options.Regions.Count];
+        foreach (var (from, row) in options.Milliseconds.Index())
+        {
+            foreach (var (to, milliseconds) in row.Index())
+                micros[from, to] = (int)(milliseconds * 1000);
+        }
+
+        return micros;
+    }
+
+    private int RegionOf(int peer) => (int)Draw.Below(Draw.Bits(_seed, (ulong)peer, 0), _micros.GetLength(0));
 }

@@ -1,6 +1,7 @@
 using HyperToken.Overlay;
 using HyperToken.Simulation.Engine;
 using HyperToken.Simulation.Options;
+using HyperToken.Simulation.Options.Files;
 
 namespace HyperToken.Simulation.Network;
 
@@ -40,6 +41,7 @@ internal sealed class LinkModel
             UniformLatency uniform => new UniformDistribution(uniform),
             LogNormalLatency logNormal => new LogNormalDistribution(logNormal),
             RegionLatency regions => new RegionDistribution(regions, options.Seed),
+            MeasuredLatency { Micros: var micros } => new RegionDistribution(micros, options.Seed, isOfHosts: micros.GetLength(0) >= options.Peers),
             _ => throw new ArgumentException($"The latency {options.Latency} is not supported.", nameof(options)),
         };
     }

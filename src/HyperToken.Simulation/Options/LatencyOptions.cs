@@ -1,6 +1,6 @@
 namespace HyperToken.Simulation.Options;
 
-/// <summary>The distribution of the time that a frame travels between two peers. It is one of the three types below.</summary>
+/// <summary>The distribution of the time that a frame travels between two peers.</summary>
 public abstract record LatencyOptions
 {
     /// <summary>The distribution of the original design: uniform from 10 to 100 ms.</summary>

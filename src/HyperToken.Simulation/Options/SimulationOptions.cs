@@ -1,5 +1,6 @@
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Strategy;
+using HyperToken.Simulation.Options.Files;
 
 namespace HyperToken.Simulation.Options;
 
@@ -110,6 +111,9 @@ public sealed record SimulationOptions
 
     /// <summary>Peers that leave and return, or null.</summary>
     public ChurnOptions? Churn { get; init; }
+
+    /// <summary>Peers that leave and return as a file says, or null.</summary>
+    internal ChurnTrace? ChurnTrace { get; init; }
 
     /// <summary>Peers with slow links, or null.</summary>
     public SlowPeerOptions? SlowPeers { get; init; }

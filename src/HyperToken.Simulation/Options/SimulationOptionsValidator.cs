@@ -134,6 +134,12 @@ public static class SimulationOptionsValidator
         if (options is { Hostile: { } hostile, EffectiveBuild: NetworkBuild.Warm } && hostile.Conduct.HasFlag(HostileConduct.Crowd))
             throw new SimulationOptionsException("hostile", "contains crowd, which shows only while peers join", "build protocol with crowd");
 
+        if (options is { Churn: not null, ChurnTrace: not null })
+            throw new SimulationOptionsException("churnTrace", "cannot be combined with churn", "one of the two");
+
+        if (options.ChurnTrace?.Absences.Max(each => (int?)each.Key) is { } highest && highest >= options.Peers)
+            throw new SimulationOptionsException("churnTrace", $"names peer {highest}, and there are only {options.Peers}", $"peers from 0 to {options.Peers - 1}");
+
         if (options is { Crash: > 0, CrashSupernodes: > 0 })
             throw new SimulationOptionsException("crashSupernodes", "cannot be combined with crash", "one of the two");
 

@@ -21,7 +21,7 @@ public static class ResultsCsv
         ArgumentNullException.ThrowIfNull(results);
         Column[] columns =
         [
-            new("case", result => result.Case),
+            new("case", result => AsText(result.Case)),
             new("topology", result => EnumText.Write(result.Topology)),
             new("plan", result => EnumText.Write(result.Plan)),
             new("build", result => EnumText.Write(result.Build)),
@@ -41,8 +41,11 @@ public static class ResultsCsv
 
         string? Number(double? value) => value is { } number ? NumberText.Write(number).Replace('.', decimalMark) : null;
 
-        string? Setting(string? value) => value is not null && NumberText.Read(value) is not null ? value.Replace('.', decimalMark) : value;
+        string? Setting(string? value) => value is not null && NumberText.Read(value) is not null ? value.Replace('.', decimalMark) : AsText(value);
     }
+
+    /// <summary>A spreadsheet would run a text that begins like a formula.</summary>
+    private static string? AsText(string? text) => text is ['=' or '+' or '-' or '@' or '\t' or '\r', ..] ? $"'{text}" : text;
 
     private static string? Quote(string? text, char separator) =>
         text?.IndexOfAny([separator, '"', '\r', '\n']) >= 0 ? $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : text;

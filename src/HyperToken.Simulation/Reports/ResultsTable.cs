@@ -17,11 +17,16 @@ internal static class ResultsTable
         Messages and copies are per broadcast and live peer. Joining, lookups and heartbeats are not among them.
         """;
 
-    private const string Stopped = "stopped before its end: the figures are those up to then";
+    public const string Stopped = "stopped before its end: the figures are those up to then";
 
     public static string Format(IReadOnlyList<SimulationResult> results)
     {
         ArgumentNullException.ThrowIfNull(results);
+        return results.Any(result => result.IsPartial) ? $"{Of(results)}* {Stopped}\n" : Of(results).ToString();
+    }
+
+    public static TextTable Of(IReadOnlyList<SimulationResult> results)
+    {
         var runs = new RunColumns(results);
         var table = new TextTable(["peers", "topology", "connections", "messages/peer", "p50 ms", "p90 ms", "p99 ms", "delivery", "copies", .. runs.Heading])
         {
@@ -42,7 +47,7 @@ internal static class ResultsTable
                 .. runs.Of(result)]);
         }
 
-        return results.Any(result => result.IsPartial) ? $"{table}* {Stopped}\n" : table.ToString();
+        return table;
     }
 }
 

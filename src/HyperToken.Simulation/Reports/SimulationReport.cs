@@ -13,10 +13,15 @@ public static class SimulationReport
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(results);
+        return $"{SimulationBatch.FormatResultsTable(results)}\n{ResultsTable.WhatIsCounted}\n\n{FormatDetails(options, results)}";
+    }
+
+    /// <summary>Formats the tables that follow the main one.</summary>
+    internal static string FormatDetails(IReadOnlyList<SimulationOptions> options, IReadOnlyList<SimulationResult> results)
+    {
         var comparable = results.Where((_, i) => DesignEstimate.Covers(options[i])).ToList();
         string?[] parts =
         [
-            $"{SimulationBatch.FormatResultsTable(results)}\n{ResultsTable.WhatIsCounted}\n",
             TrafficTable.Format(results),
             LargeTable.Format(results),
             LookupTable.Format(results),

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Text;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Simulation.Options;
@@ -27,6 +28,14 @@ internal sealed class TextTable(params string[] headings)
             AppendLine(text, row, widths);
 
         return text.ToString();
+    }
+
+    public string ToHtml()
+    {
+        return $"<table>\n<thead>{RowOf(headings, "th")}</thead>\n<tbody>\n{string.Join('\n', _rows.Select(row => RowOf(row, "td")))}\n</tbody>\n</table>";
+
+        string RowOf(string[] cells, string tag) =>
+            $"<tr>{string.Concat(cells.Select((cell, i) => $"<{tag}{(LeftAligned.Contains(i) ? " class=\"text\"" : "")}>{WebUtility.HtmlEncode(cell)}</{tag}>"))}</tr>";
     }
 
     private void AppendLine(StringBuilder text, string[] cells, int[] widths)

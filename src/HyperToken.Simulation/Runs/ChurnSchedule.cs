@@ -6,46 +6,37 @@ using HyperToken.Simulation.Options;
 
 namespace HyperToken.Simulation.Runs;
 
-/// <summary>
-/// The times at which each peer leaves and returns. They depend only on the random seed, the peer and the number of its earlier
-/// sessions, so they can be computed in any order. At the start, all peers are up and in the middle of a session.
-/// </summary>
-internal sealed class ChurnSchedule
+/// <summary>The times at which each peer leaves and returns, drawn at random or read from a trace. At the start, all peers are up.</summary>
+/// <param name="absences">Returns a peer's absences in order, in microseconds from the start. There may be no end to them.</param>
+/// <param name="seed">The random seed.</param>
+internal sealed class ChurnSchedule(Func<int, IEnumerable<(long Leaves, long Returns)>> absences, ulong seed)
 {
     /// <summary>The number of peers that a returning peer knows. Some of them may be down.</summary>
     public const int Seeds = 4;
 
     private const long ShortestMicros = 1_000;
     private const long LongestMicros = 1L << 50;
-    private readonly ulong _stayBits;
-    private readonly ulong _seedBits;
-    private readonly Quantiles _sessions;
-    private readonly Quantiles _downtimes;
-    private readonly RemainingTime _remaining;
+    private readonly ulong _seedBits = seed ^ Draw.Salt("churn seeds");
 
     public ChurnSchedule(ChurnOptions options, ulong seed)
+        : this(DrawAbsences(options, seed ^ Draw.Salt("churn")), seed)
     {
-        _stayBits = seed ^ Draw.Salt("churn");
-        _seedBits = seed ^ Draw.Salt("churn seeds");
-        _sessions = Quantiles.Weibull(options.MeanSession.TotalMicroseconds, options.Shape, ShortestMicros, LongestMicros);
-        _downtimes = Quantiles.Weibull(options.MeanDowntime.TotalMicroseconds, 1, 0, LongestMicros);
-        _remaining = new RemainingTime(_sessions);
     }
+
+    /// <summary>Returns null if no peers come and go.</summary>
+    public static ChurnSchedule? Of(SimulationOptions options) => options switch
+    {
+        { Churn: { } churn } => new(churn, options.Seed),
+        { ChurnTrace: { } trace } => new(peer => trace.Absences[peer].Select(each => ((long)each.Leaves.TotalMicroseconds, (long)each.Returns.TotalMicroseconds)), options.Seed),
+        _ => null,
+    };
 
     /// <summary>Returns a peer's absences that begin before <paramref name="until"/>, in order.</summary>
     /// <param name="peer">The peer's index.</param>
     /// <param name="start">The start of the churn.</param>
     /// <param name="until">The end of the churn.</param>
-    public IEnumerable<(Instant Leaves, Instant Returns)> AbsencesOf(int peer, Instant start, Instant until)
-    {
-        var leaves = start.Micros + _remaining.At(Bits(peer, 0));
-        for (var n = 1UL; leaves < until.Micros; n += 2)
-        {
-            var returns = leaves + _downtimes.At(Bits(peer, n));
-            yield return (new Instant(leaves), new Instant(returns));
-            leaves = returns + _sessions.At(Bits(peer, n + 1));
-        }
-    }
+    public IEnumerable<(Instant Leaves, Instant Returns)> AbsencesOf(int peer, Instant start, Instant until) =>
+        absences(peer).Select(each => (Leaves: new Instant(start.Micros + each.Leaves), Returns: new Instant(start.Micros + each.Returns))).TakeWhile(each => each.Leaves < until);
 
     /// <summary>Whether a peer is up at a time, and has been for at least the given duration or since the start.</summary>
     public bool IsUp(int peer, Instant start, Instant at, TimeSpan forAtLeast)
@@ -75,5 +66,26 @@ internal sealed class ChurnSchedule
         return [.. chosen];
     }
 
-    private ulong Bits(int peer, ulong n) => Draw.Bits(_stayBits, (ulong)peer, n);
+    /// <summary>
+    /// The times depend only on the random seed, the peer and the number of its earlier sessions, so they can be computed in any order.
+    /// Each peer begins in the middle of a session.
+    /// </summary>
+    private static Func<int, IEnumerable<(long, long)>> DrawAbsences(ChurnOptions options, ulong seed)
+    {
+        var sessions = Quantiles.Weibull(options.MeanSession.TotalMicroseconds, options.Shape, ShortestMicros, LongestMicros);
+        var downtimes = Quantiles.Weibull(options.MeanDowntime.TotalMicroseconds, 1, 0, LongestMicros);
+        var remaining = new RemainingTime(sessions);
+        return AbsencesOfPeer;
+
+        IEnumerable<(long, long)> AbsencesOfPeer(int peer)
+        {
+            var leaves = remaining.At(Draw.Bits(seed, (ulong)peer, 0));
+            for (var n = 1UL; ; n += 2)
+            {
+                var returns = leaves + downtimes.At(Draw.Bits(seed, (ulong)peer, n));
+                yield return (leaves, returns);
+                leaves = returns + sessions.At(Draw.Bits(seed, (ulong)peer, n + 1));
+            }
+        }
+    }
 }

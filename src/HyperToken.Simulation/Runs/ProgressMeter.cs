@@ -17,6 +17,7 @@ internal sealed class ProgressMeter
         _world = world;
         _clock = clock;
         _progress = progress;
+        _lastEvents = world.Events;
     }
 
     public void Report(SimulationPhase phase, double? done)

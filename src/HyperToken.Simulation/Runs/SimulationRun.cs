@@ -29,15 +29,21 @@ internal sealed class SimulationRun
     private readonly ChurnSchedule? _churn;
     private Instant[]? _crashes;
     private ClaimPhase? _claims;
+    private TimeSpan _buildTime, _timeBefore;
 
     public SimulationRun(SimulationOptions options, IProgress<SimulationProgress>? progress, CancellationToken stop)
+        : this(() => new SimulationWorld(options), progress, stop)
     {
-        _options = options;
-        _world = new SimulationWorld(options);
-        _random = new RandomSource(options.Seed ^ Draw.Salt("run"));
+    }
+
+    private SimulationRun(Func<SimulationWorld> makeWorld, IProgress<SimulationProgress>? progress, CancellationToken stop)
+    {
+        _world = makeWorld();
+        _options = _world.Options;
+        _random = new RandomSource(_options.Seed ^ Draw.Salt("run"));
         _progress = new ProgressMeter(_world, _clock, progress);
         _stop = stop;
-        _churn = options.Churn is null ? null : new ChurnSchedule(options.Churn, options.Seed);
+        _churn = ChurnSchedule.Of(_options);
     }
 
     /// <summary>The simulated network, for tests and the fault search.</summary>
@@ -55,6 +61,16 @@ internal sealed class SimulationRun
     public SimulationResult Run()
     {
         Build();
+        return Measure();
+    }
+
+    /// <summary>Returns a run that goes on from a copy of this one's network, which has just been built.</summary>
+    public SimulationRun CopyFor(SimulationOptions options, IProgress<SimulationProgress>? progress, CancellationToken stop) =>
+        new(() => _world.CopyFor(options), progress, stop) { _timeBefore = _buildTime };
+
+    /// <summary>Runs the phases that follow <see cref="Build"/>.</summary>
+    public SimulationResult Measure()
+    {
         if (_options.Stale > 0)
             CrashNow(Victims(_world.Alive, _options.Stale));
         LookUp();
@@ -63,17 +79,21 @@ internal sealed class SimulationRun
         Settle();
         Claim();
         Broadcast();
-        return ResultWriter.Write(_world, _clock.Elapsed, isPartial: _stop.IsCancellationRequested);
+        return ResultWriter.Write(_world, _timeBefore + _clock.Elapsed, isPartial: _stop.IsCancellationRequested);
     }
 
-    private void Build()
+    public void Build()
     {
         if (_options.EffectiveBuild == NetworkBuild.Warm)
-        {
             WarmBuild.Run(_world, _progress, _stop);
-            return;
-        }
+        else
+            BuildByProtocol();
 
+        _buildTime = _clock.Elapsed;
+    }
+
+    private void BuildByProtocol()
+    {
         ProtocolBuild.Order(_world);
         RunTasks(SimulationPhase.Building, BuildLimit, () => _world.Peers.Count(peer => peer.IsUp && peer.OpenTasks == 0), _options.Peers);
         if (Topologies.HasRoles(_options.Topology))

@@ -3,6 +3,7 @@ using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Supernode;
+using HyperToken.Simulation.Batches;
 using HyperToken.Simulation.Claims;
 using HyperToken.Simulation.Engine;
 using HyperToken.Simulation.Measures;
@@ -24,10 +25,7 @@ internal sealed class SimulationWorld
         Options = options;
         Settings = PeerSettingsOfRun.Of(options);
         Links = new LinkModel(options);
-        _payload = new byte[options.LongestSize + options.Broadcasts];
-        for (var i = 0; i < _payload.Length; i++)
-            _payload[i] = (byte)Draw.Mix((ulong)i);
-
+        _payload = PayloadBytesOf(options);
         Contacts = new Contact[options.Peers];
         Hostile = options.Hostile is { } hostile ? new HostilePeers(hostile, options.Seed, options.Peers) : null;
         for (var i = 0; i < Contacts.Length; i++)
@@ -109,6 +107,16 @@ internal sealed class SimulationWorld
     /// <summary>The number of broadcast frames, payload and control, that are under way.</summary>
     public long UnderWay => Workers.Sum(worker => worker.UnderWay);
 
+    /// <summary>Copies a network that has just joined, for a run with the same <see cref="JoinedNetwork.KeyOf"/>.</summary>
+    public SimulationWorld CopyFor(SimulationOptions options)
+    {
+        var settings = PeerSettingsOfRun.Of(options);
+        return GraphCopy.Of(
+            this,
+            (Options, options), (Settings, settings), (Settings.Broadcast, settings.Broadcast), (Links, new LinkModel(options)), (_payload, PayloadBytesOf(options)),
+            (Loop.Sharers.Target!, Loop.Sharers.Target!));
+    }
+
     /// <summary>Whether the broadcast with this number is a large one among small ones.</summary>
     public bool IsLarge(int number) => Options.Large?.Includes(number) == true;
 
@@ -133,6 +141,16 @@ internal sealed class SimulationWorld
 
     /// <summary>Returns the signal that a link to this peer is open. All peers share it.</summary>
     public LinkOpened OpenedTo(int peer) => _opened[peer] ??= new LinkOpened(Contacts[peer]);
+
+    /// <summary>Never empty, because a copy could not tell an empty array from all others.</summary>
+    private static byte[] PayloadBytesOf(SimulationOptions options)
+    {
+        var bytes = new byte[options.LongestSize + options.Broadcasts + 1];
+        for (var i = 0; i < bytes.Length; i++)
+            bytes[i] = (byte)Draw.Mix((ulong)i);
+
+        return bytes;
+    }
 }
 
 /// <summary>The settings of simulated peers: those of a live peer, changed by the simulation's options.</summary>

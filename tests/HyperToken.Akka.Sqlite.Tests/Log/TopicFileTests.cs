@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Akka.Actor;
+using HyperToken.Overlay.Topics;
 using HyperToken.Topics;
 
 namespace HyperToken.Sqlite.Tests;
@@ -14,7 +15,7 @@ public sealed class TopicFileTests : LogPeerTest
         var publisher = await StartAsync(file: null, keeper);
         var topics = await HyperTokenTopics.StartAsync(publisher);
 
-        await topics.RouteAsync(Route.Topic, "orders", "tea", sender: null);
+        await topics.RouteAsync(TopicRoute.Topic, "orders", "tea", sender: null);
 
         await Patience.UntilAsync(async () => (await KeptInAsync("log")).Any(kept => kept.Contains("tea", StringComparison.Ordinal)), "the file has the object");
     }

@@ -71,7 +71,7 @@ public sealed class SimulateRunTests : IDisposable
     {
         using var folder = new TemporaryFolder();
 
-        Run(OutputFormat.Tables, stopAt: 20, new PlotFolder(folder.Path));
+        Run(OutputFormat.Tables, stopAt: 20, new ResultFolder(folder.Path, "--plots"));
 
         Assert.Equal(8, folder.Files.Length);
         Assert.DoesNotContain("20 peers", File.ReadAllText(Path.Combine(folder.Path, "latency.svg")));
@@ -83,7 +83,7 @@ public sealed class SimulateRunTests : IDisposable
         using var folder = new TemporaryFolder();
         Directory.CreateDirectory(Path.Combine(folder.Path, "delivery.svg"));
 
-        Assert.Equal(1, Run(OutputFormat.Csv, plots: new PlotFolder(folder.Path)));
+        Assert.Equal(1, Run(OutputFormat.Csv, plots: new ResultFolder(folder.Path, "--plots")));
 
         Assert.Equal(4, Output.TrimEnd('\n').Split('\n').Length);
         Assert.Contains("hypertoken: plots cannot be written", Error);
@@ -97,7 +97,7 @@ public sealed class SimulateRunTests : IDisposable
         var older = Path.Combine(folder.Path, "delivery.svg");
         File.WriteAllText(older, "older");
 
-        Run(OutputFormat.Json, plots: new PlotFolder(folder.Path));
+        Run(OutputFormat.Json, plots: new ResultFolder(folder.Path, "--plots"));
 
         Assert.Contains("</svg>", File.ReadAllText(older));
     }
@@ -151,7 +151,7 @@ public sealed class SimulateRunTests : IDisposable
         .Parse(FormattableString.Invariant($"{{ \"atMost\": {{ \"copiesPerPeer\": {atMost} }} }}"), "s.json")
         .ToRuns()[0].Expected;
 
-    private int Run(OutputFormat format, int stopAt = 0, PlotFolder? plots = null, Expectations? expected = null)
+    private int Run(OutputFormat format, int stopAt = 0, ResultFolder? plots = null, Expectations? expected = null)
     {
         var simulator = new FakeSimulator
         {

@@ -59,9 +59,9 @@ public sealed class SimulateVerbTests
         Assert.True(examples.Count >= 9);
         foreach (var example in examples)
         {
-            var arguments = example.Trim().Replace("--plot plots", $"--plot {folder.Path}").Split(' ')[2..];
+            var arguments = example.Trim().Replace("--plot plots", $"--plot {folder.Path}").Replace("--report ", $"--report {folder.Path}/").Split(' ')[2..];
             var (exitCode, _, error, _) = await RunAsync(arguments);
-            Assert.Equal((0, ""), (exitCode, PlotLinesRemoved(error)));
+            Assert.Equal((0, ""), (exitCode, WithoutWrittenFiles(error)));
         }
     }
 
@@ -242,8 +242,8 @@ public sealed class SimulateVerbTests
         Assert.Equal(points.Replace(',', ';').Replace('.', ',').Replace("v1,2; new", "\"v1.2; new\""), commas);
     }
 
-    private static string PlotLinesRemoved(string error) =>
-        string.Concat(error.Split('\n').Where(line => !line.StartsWith("plot: ", StringComparison.Ordinal)));
+    private static string WithoutWrittenFiles(string error) =>
+        string.Concat(error.Split('\n').Where(line => line.Split(' ')[0] is not ("plot:" or "report:")));
 
     private static async Task<(int ExitCode, string Output, string Error, IReadOnlyList<SimulationOptions> Runs)> RunAsync(params string[] arguments)
     {

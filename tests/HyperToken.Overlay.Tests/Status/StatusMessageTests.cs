@@ -35,12 +35,24 @@ public sealed class StatusMessageTests
             SubscriptionCount = 13,
             Encryption = [new("tls1.3", 14)],
             Topics = [new("prices", 15)],
+            Troubles = ["The disk is full."],
+            Secrets = ["0a1b2c3d"],
         };
 
         var read = NodeStatus.TryRead(Message(status.ToPayload(question: 99)), out var question);
 
         Assert.Equal(99ul, question);
-        Assert.Equal(status, read! with { Linked = status.Linked, Subscriptions = status.Subscriptions, Encryption = status.Encryption, Topics = status.Topics });
+        Assert.Equal(status, read! with
+        {
+            Linked = status.Linked,
+            Subscriptions = status.Subscriptions,
+            Encryption = status.Encryption,
+            Topics = status.Topics,
+            Troubles = status.Troubles,
+            Secrets = status.Secrets,
+        });
+        Assert.Equal(status.Troubles, read.Troubles);
+        Assert.Equal(status.Secrets, read.Secrets);
         Assert.Equal(status.Topics, read.Topics);
         Assert.Equal(status.Encryption, read.Encryption);
         Assert.Equal(status.Subscriptions, read.Subscriptions);

@@ -1,9 +1,11 @@
+using HyperToken.Simulation.Options.Files;
+
 namespace HyperToken.Simulation.Options.Settings.Forms;
 
-/// <summary>Reads and writes latencies as <c>10..100</c>, <c>lognormal:40,0.5</c> or <c>regions</c>, in milliseconds.</summary>
+/// <summary>Reads and writes latencies as <c>10..100</c>, <c>lognormal:40,0.5</c>, <c>regions</c> or <c>file:pings.csv</c>, in milliseconds.</summary>
 internal static class LatencyText
 {
-    public const string Allowed = "MIN..MAX of 1 to 60000 ms, lognormal:MEDIAN,SIGMA of 1 to 10000 ms and 0 to 2, or regions";
+    public const string Allowed = "MIN..MAX of 1 to 60000 ms, lognormal:MEDIAN,SIGMA of 1 to 10000 ms and 0 to 2, regions, or file:PATH";
     private const string LogNormal = "lognormal:";
     private const string Regions = "regions";
     private static readonly NumberRange Bounds = new(1, 60_000);
@@ -14,6 +16,8 @@ internal static class LatencyText
     {
         if (text == Regions)
             return RegionLatency.World;
+        if (text.StartsWith(MeasuredLatency.Prefix, StringComparison.Ordinal))
+            return MeasuredLatency.Read(text[MeasuredLatency.Prefix.Length..]);
 
         if (text.StartsWith(LogNormal, StringComparison.Ordinal))
         {
@@ -31,6 +35,7 @@ internal static class LatencyText
     {
         UniformLatency uniform => WindowText.Write(new TimeWindow(uniform.Min, uniform.Max)),
         LogNormalLatency normal => $"{LogNormal}{NumberText.Write(normal.Median.TotalMilliseconds)},{NumberText.Write(normal.Sigma)}",
+        MeasuredLatency measured => MeasuredLatency.Prefix + measured.Path,
         _ => Regions,
     };
 
@@ -42,6 +47,6 @@ internal static class LatencyText
         RegionLatency regions => regions.Regions.Count is >= 1 and <= 64
             && regions.Milliseconds.Count == regions.Regions.Count
             && regions.Milliseconds.All(row => row.Count == regions.Regions.Count && row.All(Bounds.Contains)),
-        _ => false,
+        _ => latency is MeasuredLatency,
     };
 }

@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Strategy;
+using HyperToken.Simulation.Options.Files;
 using HyperToken.Simulation.Options.Settings.Forms;
 
 namespace HyperToken.Simulation.Options.Settings.Groups;
@@ -55,8 +56,8 @@ internal static class LinkSettings
     [
         make.Form(
             "latency",
-            "MIN..MAX|lognormal:MEDIAN,SIGMA|regions",
-            "Travel time of a frame in ms: uniform between two bounds, log-normal, or between five regions of the world",
+            "MIN..MAX|lognormal:MEDIAN,SIGMA|regions|file:PATH",
+            "Travel time of a frame in ms: uniform between two bounds, log-normal, between five regions of the world, or half the round trips in a CSV file of regions or hosts",
             LatencyText.Allowed,
             o => o.Latency,
             (o, latency) => o with { Latency = latency },
@@ -255,6 +256,16 @@ internal static class FaultSettings
             ChurnText.Write,
             ChurnText.IsAllowed),
         make.FormOrNone(
+            "churnTrace",
+            "FILE",
+            "Peers leave without notice and return with empty tables as a CSV file says",
+            ChurnTrace.Allowed,
+            o => o.ChurnTrace,
+            (o, trace) => o with { ChurnTrace = trace },
+            ChurnTrace.Read,
+            trace => trace.Path,
+            _ => true),
+        make.FormOrNone(
             "slow",
             "P@FACTOR",
             "Frames from and to a share of the peers travel FACTOR times longer",
@@ -292,7 +303,7 @@ internal static class RunSettings
             "Random seed: the same seed gives the same run, event for event, on any machine"),
         make.Whole(
             "threads",
-            "Worker threads; they affect the speed, never the result",
+            "Cores to use, for one run or for several side by side; they affect the speed, never the result",
             new(1, 64),
             o => o.Threads,
             (o, n) => o with { Threads = (int)n }),

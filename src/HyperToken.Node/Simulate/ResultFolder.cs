@@ -1,7 +1,9 @@
 namespace HyperToken.Node.Simulate;
 
-/// <summary>The folder that plots are written to. An interrupted write leaves the previous file untouched.</summary>
-internal sealed class PlotFolder(string path)
+/// <summary>The folder that plots or a report are written to. An interrupted write leaves the previous file untouched.</summary>
+/// <param name="path">The folder.</param>
+/// <param name="option">The option that names it, with its value.</param>
+internal sealed class ResultFolder(string path, string option)
 {
     private const string Unfinished = ".unfinished";
 
@@ -18,7 +20,7 @@ internal sealed class PlotFolder(string path)
         }
         catch (Exception unwritable) when (unwritable is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw new UsageException($"--plot {path} cannot be written: {unwritable.Message} Name another folder.");
+            throw new UsageException($"{option} cannot be written: {unwritable.Message} Name another folder.");
         }
     }
 

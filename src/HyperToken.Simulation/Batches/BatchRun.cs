@@ -1,0 +1,171 @@
+using HyperToken.Simulation.Options;
+using HyperToken.Simulation.Results;
+using HyperToken.Simulation.Runs;
+
+namespace HyperToken.Simulation.Batches;
+
+/// <summary>
+/// Makes the runs of a batch side by side, as many as there are cores and memory for. Runs that differ only in what follows the joining
+/// share one joined network, and each goes on with a copy. Neither changes a result.
+/// </summary>
+/// <param name="runs">The checked options.</param>
+/// <param name="memoryBytes">The memory that all runs together may take. One run starts in any case.</param>
+/// <param name="progress">Receives the progress of the earliest run that has not ended.</param>
+internal sealed class BatchRun(IReadOnlyList<SimulationOptions> runs, long memoryBytes, IProgress<SimulationBatchProgress>? progress)
+{
+    private readonly Dictionary<SimulationOptions, int> _unstarted = runs.CountBy(JoinedNetwork.KeyOf).ToDictionary();
+    private readonly Dictionary<SimulationOptions, Lazy<SimulationRun>> _networks = [];
+    private readonly SortedSet<int> _unfinished = [];
+    private readonly Lock _progressLock = new();
+    private int _working;
+
+    /// <summary>The number of networks that were built, for tests.</summary>
+    public int Builds { get; private set; }
+
+    /// <summary>The most runs that were under way at once, for tests.</summary>
+    public int MostAtOnce { get; private set; }
+
+    /// <summary>Returns a result for each run that was begun, in their order.</summary>
+    public IReadOnlyList<SimulationResult> Run(CancellationToken stop)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var (all, running) = (new List<Task<SimulationResult>>(), new List<(Task Task, long Bytes)>());
+        for (var number = 0; number < runs.Count; number++)
+        {
+            var (options, bytes) = (runs[number], MemoryNeed.Of(runs[number]));
+            while (running.Count > 0 && (running.Count >= runs.Min(each => each.Threads) || Reserved() + bytes > memoryBytes))
+                running.RemoveAt(Task.WaitAny([.. running.Select(each => each.Task)], CancellationToken.None));
+            if (end.IsCancellationRequested)
+                break;
+
+            all.Add(Start(number, NetworkFor(number, mayKeep: Reserved() + bytes + MemoryNeed.OfNetwork(options) <= memoryBytes, end.Token), end));
+            running.Add((all[^1], bytes));
+            MostAtOnce = Math.Max(MostAtOnce, running.Count);
+        }
+
+        return Task.WhenAll(all).GetAwaiter().GetResult();
+
+        long Reserved() => running.Sum(each => each.Bytes) + _networks.Keys.Sum(MemoryNeed.OfNetwork);
+    }
+
+    /// <summary>Returns the network that a run shares with others, or null if it builds its own.</summary>
+    private Lazy<SimulationRun>? NetworkFor(int number, bool mayKeep, CancellationToken stop)
+    {
+        var key = JoinedNetwork.KeyOf(runs[number]);
+        var isLast = --_unstarted[key] == 0;
+        if (_networks.TryGetValue(key, out var network))
+        {
+            if (isLast)
+                _networks.Remove(key);
+
+            return network;
+        }
+
+        Builds++;
+        return isLast || !mayKeep ? null : _networks[key] = new Lazy<SimulationRun>(() => Work(() => Build(number, stop)));
+    }
+
+    /// <param name="number">The run.</param>
+    /// <param name="shared">Its network, or null.</param>
+    /// <param name="end">Is cancelled if the run fails, so that the failure does not wait for all other runs.</param>
+    private Task<SimulationResult> Start(int number, Lazy<SimulationRun>? shared, CancellationTokenSource end)
+    {
+        lock (_progressLock)
+            _unfinished.Add(number);
+
+        return Task.Factory.StartNew(Simulate, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+        SimulationResult Simulate()
+        {
+            try
+            {
+                var joined = shared?.Value;
+                shared = null;
+                return Work(() => (joined is null ? Build(number, end.Token) : WithCores(joined.CopyFor(runs[number], new ProgressOfRun(this, number), end.Token))).Measure());
+            }
+            catch
+            {
+                end.Cancel();
+                throw;
+            }
+            finally
+            {
+                lock (_progressLock)
+                    _unfinished.Remove(number);
+            }
+        }
+    }
+
+    private SimulationRun Build(int number, CancellationToken stop)
+    {
+        var run = WithCores(new SimulationRun(runs[number], new ProgressOfRun(this, number), stop));
+        run.Build();
+        return run;
+    }
+
+    /// <summary>Has a run take the cores that no other run needs, as while the others wait for its network, or have ended.</summary>
+    private SimulationRun WithCores(SimulationRun run)
+    {
+        run.World.Loop.Sharers = () => Volatile.Read(ref _working);
+        return run;
+    }
+
+    private T Work<T>(Func<T> work)
+    {
+        Interlocked.Increment(ref _working);
+        try
+        {
+            return work();
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _working);
+        }
+    }
+
+    private void Report(int number, SimulationProgress value)
+    {
+        lock (_progressLock)
+        {
+            if (number == _unfinished.Min)
+                progress?.Report(new SimulationBatchProgress(number + 1, runs.Count, runs[number], value));
+        }
+    }
+
+    private sealed class ProgressOfRun(BatchRun batch, int number) : IProgress<SimulationProgress>
+    {
+        public void Report(SimulationProgress value) => batch.Report(number, value);
+    }
+}
+
+/// <summary>Knows which options take effect only after the joining.</summary>
+internal static class JoinedNetwork
+{
+    /// <summary>Returns the options without those. Runs with equal keys are the same until their networks have joined.</summary>
+    public static SimulationOptions KeyOf(SimulationOptions run) => new()
+    {
+        Peers = run.Peers,
+        Topology = run.Topology,
+        Build = run.EffectiveBuild,
+        Latency = run.Latency,
+        LatencyScope = run.LatencyScope,
+        Loss = run.Loss,
+        Bandwidth = run.Bandwidth,
+        MaxBandwidth = run.MaxBandwidth,
+        Processing = run.Processing,
+        DialCost = run.DialCost,
+        MaxLinks = run.MaxLinks,
+        Holes = run.Holes,
+        SlowPeers = run.SlowPeers,
+        Hostile = run.Hostile,
+        Undefended = run.Undefended,
+        MaintenancePause = run.MaintenancePause,
+        HostileKeepers = run.HostileKeepers,
+        Claims = run.HostileKeepers > 0 ? run.Claims : 0,
+        Plan = run.EffectivePlan,
+        K = run.K,
+        Alpha = run.Alpha,
+        Seed = run.Seed,
+        Threads = run.Threads,
+    };
+}
