@@ -1,4 +1,4 @@
-# Alerts for Prometheus, each with its remedy. They expect a scrape every 15 s or sooner.
+# Alerts for Prometheus, each with its remedy. They expect a scrape and an evaluation every 15 s or sooner.
 # Their tests: promtool test rules docker/alerts.test.yml
 groups:
   - name: hypertoken

@@ -19,6 +19,7 @@ public sealed class ReloadTests
         await first.StatusShowsAsync("3 peers, in one piece");
 
         await StepAsync($"{Old}\r\n{New}\r\n");
+        await first.StatusShowsAsync(": first, second");
         Assert.Matches(@"secrets (\w{8}), \w{8}: first, second\s+secrets \1: leaked", await first.AskAsync("status"));
         await StepAsync($"{New}\n{Old}");
         await StepAsync(New);

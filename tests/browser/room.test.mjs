@@ -1,7 +1,9 @@
 // What the members of a room know of each other, and share.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { after, before, test } from 'node:test';
+import { WebSocket } from 'ws';
 import { startRelay, startRelayWith } from '../compat/relay.mjs';
 import { clockOf, download, numbers, Page, until } from './page.mjs';
 
@@ -35,6 +37,27 @@ test('the others know who a page is when it joins, and when that changes', async
     await ann.until(() => ann.details('changed').length === 1);
     assert.deepEqual(ann.client.peers.get(ben.client.id).me, { name: 'Benno' });
     assert.throws(() => ben.client.me = 'x'.repeat(20_000), RangeError);
+});
+
+test('a page on its way into a room does not hear those who are in none', async () => {
+    const stranger = new WebSocket(`${relay.ready.clients}?token=${encodeURIComponent(token)}`);
+    await once(stranger, 'message');
+
+    /** Holds the page's requests back until the stranger's broadcast has arrived. */
+    class Late extends WebSocket {
+        #heard = new Promise(resolve => this.on('message', text => String(text).includes('for nobody') && resolve()));
+
+        constructor(...parts) {
+            super(...parts);
+            this.once('message', () => stranger.send('{"type":"for nobody"}'));
+        }
+
+        send(text) { this.#heard.then(() => super.send(text)); }
+    }
+
+    const [page] = await gather({ WebSocket: Late });
+    stranger.close();
+    assert.deepEqual(page.details('message'), []);
 });
 
 test('what members send on joined comes after the promise for the room', async () => {

@@ -53,7 +53,7 @@ public sealed partial class BroadcastRouter
         var (header, first) = (frame.Header, messages[0]);
         var verdict = _memory.TryHold(frame.Envelope, messages, turn.Now, out var held, AgeIn(header));
         if (verdict is MemoryVerdict.New or MemoryVerdict.Known)
-            _announcements.OnPayload(from, header.Id, turn.Now);
+            _announcements?.OnPayload(from, header.Id, turn.Now);
         if (verdict == MemoryVerdict.Known)
             return AnswerDuplicate(from, header, held, messages.Length, turn);
 

@@ -22,12 +22,15 @@ public sealed partial class BroadcastRouter : IPeerFeature
     private readonly RandomSource _random;
     private readonly PeerCounters _counters;
     private readonly TreeBroadcasts _tree;
-    private readonly LeafService _leaves;
     private readonly LeafUplink _uplink;
-    private readonly Announcements _announcements;
+    private readonly TimeSpan _announcementWait;
     private readonly LargeMessages _large;
     private readonly Forwarder _forwarder;
     private readonly PublishWindow _window = new();
+
+    // Allocated on first use: only supernodes need the first, and only leaves the second.
+    private LeafService? _leaves;
+    private Announcements? _announcements;
 
     /// <summary>Creates a router.</summary>
     /// <param name="settings">Limits, and the parameters of the plans.</param>
@@ -52,14 +55,13 @@ public sealed partial class BroadcastRouter : IPeerFeature
         _tree = new TreeBroadcasts(
             settings.Tree, supernode?.MeshFanOut ?? settings.Tree.FanOut, memory, random, counters, scratch.Regions, _window, _large.Own);
         _forwarder = new Forwarder(settings, _tree, memory, random, counters, scratch);
-        _leaves = new LeafService(settings.Repair, memory, counters);
         _uplink = new LeafUplink(_tree.Timeouts, counters, _window, _large.Own);
-        _announcements = new Announcements(supernode?.AnnouncementWait ?? default, counters);
+        _announcementWait = supernode?.AnnouncementWait ?? default;
     }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline =>
-        Instant.Min(Instant.Min(_tree.NextDeadline, _uplink.NextDeadline), Instant.Min(_announcements.NextDeadline, _large.NextDeadline));
+        Instant.EarliestOf(_tree.NextDeadline, _uplink.NextDeadline, _announcements?.NextDeadline ?? Instant.Never, _large.NextDeadline);
 
     /// <summary>Tree plan: the number of regions, over all messages, that nobody has acknowledged yet.</summary>
     public int OpenRegions => _tree.OpenRegions + _uplink.Count;
@@ -89,7 +91,7 @@ public sealed partial class BroadcastRouter : IPeerFeature
                 _tree.OnOffer(from, offer, turn);
                 break;
             case HaveFrame have when turn.Neighbours.IsLeaf && _memory.Find(have.Id) is null:
-                _announcements.OnHave(from, have.Id, turn.Now);
+                (_announcements ??= new Announcements(_announcementWait, _counters)).OnHave(from, have.Id, turn.Now);
                 break;
             case HaveFrame { Served: 0 } have when from.Mode == ContactMode.Leaf:
                 _uplink.Failed(from, have.Id, turn.Now);
@@ -99,7 +101,7 @@ public sealed partial class BroadcastRouter : IPeerFeature
                 _tree.OnHave(from, have, turn);
                 break;
             case WantFrame want when from.Mode == ContactMode.Leaf:
-                _leaves.OnWant(from, want.Id, turn);
+                (_leaves ??= new LeafService(_settings.Repair, _memory, _counters)).OnWant(from, want.Id, turn);
                 break;
             case WantFrame want:
                 _tree.OnWant(from, want, turn);
@@ -149,7 +151,7 @@ public sealed partial class BroadcastRouter : IPeerFeature
         else
             PublishHandIns(turn);
 
-        _announcements.Advance(turn);
+        _announcements?.Advance(turn);
         _large.Advance(turn);
         PublishChunks(turn);
     }

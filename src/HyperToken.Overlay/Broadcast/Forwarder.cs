@@ -14,7 +14,7 @@ internal sealed class Forwarder(
     BroadcastSettings settings, TreeBroadcasts tree, MessageMemory memory, RandomSource random, PeerCounters counters, PeerScratch scratch)
 {
     private static readonly NaivePlan Naive = new();
-    private readonly EpidemicPlan _epidemic = new(settings.FanOut);
+    private EpidemicPlan? _epidemic;
 
     public static bool IsAlongTree(BroadcastPlan plan) => plan is BroadcastPlan.Tree or BroadcastPlan.Supernode;
 
@@ -99,7 +99,7 @@ internal sealed class Forwarder(
     private IBroadcastPlan? PlanOf(BroadcastPlan plan) => plan switch
     {
         BroadcastPlan.Naive => Naive,
-        BroadcastPlan.Epidemic => _epidemic,
+        BroadcastPlan.Epidemic => _epidemic ??= new EpidemicPlan(settings.FanOut),
         _ => null,
     };
 }

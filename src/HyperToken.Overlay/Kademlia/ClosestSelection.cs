@@ -1,104 +1,92 @@
+using System.Numerics;
 using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Overlay.Kademlia;
 
-/// <summary>
-/// Collects the contacts closest to a target, one bucket after another. Every contact of a bucket must be farther from the
-/// target than those added before.
-/// </summary>
-internal ref struct ClosestSelection
+/// <summary>Selects the contacts of a table that are closest to a target. Every answer to FIND_NODE needs this.</summary>
+/// <param name="target">The id to measure distances to.</param>
+/// <param name="result">The buffer to fill, from its start.</param>
+/// <param name="skipSuspects">Whether to leave out contacts whose last exchange failed.</param>
+/// <param name="butNot">A contact to leave out in any case.</param>
+internal readonly ref struct ClosestSelection(in PeerId target, Span<Contact> result, bool skipSuspects, Contact? butNot = null)
 {
-    /// <summary>The number of distances that callers may allocate on the stack.</summary>
-    public const int OnStack = 256;
+    private const ulong LeftOut = ulong.MaxValue;
 
-    private readonly PeerId _target;
-    private readonly Span<Contact> _result;
-    private readonly Span<ulong> _distances;
-    private readonly bool _skipSuspects;
-    private readonly Contact? _butNot;
-
-    /// <param name="target">The id to measure distances to.</param>
-    /// <param name="result">The buffer to fill, from its start.</param>
-    /// <param name="distances">
-    /// A buffer as long as the result. It holds the first 64 bits of each distance, which decide nearly every comparison.
-    /// </param>
-    /// <param name="skipSuspects">Whether to leave out contacts whose last exchange failed.</param>
-    /// <param name="butNot">A contact to leave out in any case.</param>
-    public ClosestSelection(in PeerId target, Span<Contact> result, Span<ulong> distances, bool skipSuspects, Contact? butNot = null)
-    {
-        _distances = distances;
-        _butNot = butNot;
-        _target = target;
-        _result = result;
-        _skipSuspects = skipSuspects;
-    }
-
-    public int Count { get; private set; }
-
-    public readonly bool IsFull => Count == _result.Length;
+    private readonly PeerId _target = target;
+    private readonly Span<Contact> _result = result;
 
     /// <summary>Adds buckets in order of their distance from the target until the result is full.</summary>
-    public void AddAll(in PeerId self, IBucketsByDepth buckets)
+    /// <returns>The number of contacts found.</returns>
+    public int From(in PeerId self, IBucketsByDepth buckets)
     {
         // A contact in bucket i differs from this peer in bit i. If the target differs there too, the contact is closer to it than
         // this peer, and a higher bit means closer. Otherwise it is farther, and a higher bit means farther. So whole buckets are
         // already in order, and only the contacts within one bucket have to be sorted.
         var fromSelf = self.DistanceTo(_target);
-        var depths = buckets.Depths;
-        for (var depth = 0; depth < depths && !IsFull; depth++)
+        var (depths, count) = (buckets.Depths, 0);
+        for (var depth = 0; depth < depths && count < _result.Length; depth++)
         {
             if (fromSelf.Bit(PeerId.Bits - 1 - depth))
-                AddBucket(buckets.AtDepth(depth));
+                count += Sort(buckets.AtDepth(depth), _result[count..]);
         }
 
-        for (var depth = depths - 1; depth >= 0 && !IsFull; depth--)
+        for (var depth = depths - 1; depth >= 0 && count < _result.Length; depth--)
         {
             if (!fromSelf.Bit(PeerId.Bits - 1 - depth))
-                AddBucket(buckets.AtDepth(depth));
+                count += Sort(buckets.AtDepth(depth), _result[count..]);
         }
+
+        return count;
     }
 
-    private void AddBucket(ReadOnlySpan<TableEntry> entries)
+    /// <summary>Counts the keys below a key, and those that equal it.</summary>
+    private static (int Below, int Equal) Rank(ulong key, ReadOnlySpan<ulong> keys)
     {
-        var start = Count;
-        foreach (ref readonly var entry in entries)
+        var (wanted, below, equal) = (new Vector<ulong>(key), Vector<ulong>.Zero, Vector<ulong>.Zero);
+        for (var i = 0; i < keys.Length; i += Vector<ulong>.Count)
         {
-            if ((!_skipSuspects || !entry.IsSuspect) && (_butNot is null || entry.Contact.Id != _butNot.Id))
-                Insert(entry.Contact, start);
+            // A comparison that holds gives -1.
+            var some = new Vector<ulong>(keys[i..]);
+            below -= Vector.LessThan(some, wanted);
+            equal -= Vector.Equals(some, wanted);
         }
+
+        return ((int)Vector.Sum(below), (int)Vector.Sum(equal));
     }
 
     /// <summary>
-    /// Insertion sort from <paramref name="start"/> on. A bucket holds about twenty contacts, and usually all of them are kept.
+    /// Puts each contact straight into its place, by counting the closer ones. For twenty contacts that is faster than a sort that branches
+    /// on each comparison.
     /// </summary>
-    private void Insert(Contact contact, int start)
+    /// <returns>The number of places filled.</returns>
+    private int Sort(ReadOnlySpan<TableEntry> entries, Span<Contact> places)
     {
-        var distance = contact.Id.Prefix ^ _target.Prefix;
-        var position = Count;
-        if (position == _result.Length)
+        // The first 63 bits of the distances decide nearly every comparison.
+        Span<ulong> keys = stackalloc ulong[(entries.Length + Vector<ulong>.Count - 1) / Vector<ulong>.Count * Vector<ulong>.Count];
+        keys.Fill(LeftOut);
+        for (var i = 0; i < entries.Length; i++)
         {
-            if (position == start || !IsCloser(contact, distance, position - 1))
-                return;
-
-            position--;
-        }
-        else
-        {
-            Count++;
+            if (!(skipSuspects && entries[i].IsSuspect) && (butNot is null || !entries[i].IsOf(butNot.Id)))
+                keys[i] = (entries[i].Contact.Id.Prefix ^ _target.Prefix) >> 1;
         }
 
-        for (; position > start && IsCloser(contact, distance, position - 1); position--)
+        var filled = 0;
+        for (var i = 0; i < entries.Length; i++)
         {
-            _result[position] = _result[position - 1];
-            _distances[position] = _distances[position - 1];
+            if (keys[i] == LeftOut)
+                continue;
+
+            var (place, equal) = Rank(keys[i], keys);
+            for (var other = 0; equal > 1 && other < entries.Length; other++)
+                place += keys[other] == keys[i] && _target.CompareDistance(entries[other].Contact.Id, entries[i].Contact.Id) < 0 ? 1 : 0;
+
+            if (place < places.Length)
+            {
+                places[place] = entries[i].Contact;
+                filled++;
+            }
         }
 
-        _result[position] = contact;
-        _distances[position] = distance;
+        return filled;
     }
-
-    private readonly bool IsCloser(Contact contact, ulong distance, int than) =>
-        distance != _distances[than]
-            ? distance < _distances[than]
-            : _target.CompareDistance(contact.Id, _result[than].Id) < 0;
 }

@@ -23,10 +23,11 @@ internal enum CandidateState : byte
 
 /// <summary>A contact that a lookup knows.</summary>
 /// <param name="Contact">The contact.</param>
+/// <param name="Distance">The first 64 bits of its distance from the target. They spare searches from reading the contact.</param>
 /// <param name="State">The lookup's progress with it.</param>
 /// <param name="Depth">The number of answers that led to it, or 0 for a contact known at the start.</param>
-/// <param name="AskedAt">The time of the query.</param>
 /// <param name="IsOnPath">Whether the contact is queried even if the lookup knows enough closer ones.</param>
+/// <param name="AskedAt">The time of the query.</param>
 /// <param name="LateSince">The time at which the query timed out.</param>
 internal readonly record struct LookupCandidate(
-    Contact Contact, CandidateState State, byte Depth, Instant AskedAt, bool IsOnPath = false, Instant LateSince = default);
+    Contact Contact, ulong Distance, CandidateState State, byte Depth, bool IsOnPath = false, Instant AskedAt = default, Instant LateSince = default);

@@ -8,20 +8,17 @@ namespace HyperToken.Overlay.Kademlia;
 /// </summary>
 public sealed class NeighbourSnapshot : IBucketsByDepth
 {
-    private readonly TableEntry[][] _byDepth;
+    // A bucket is null until it is first read, if the table has a source.
+    private readonly TableEntry[]?[] _byDepth;
+    private readonly IBucketSource? _source;
 
-    internal NeighbourSnapshot(PeerId self, int k, TableEntry[][] byDepth, bool isPartial = false)
+    private NeighbourSnapshot(PeerId self, int k, TableEntry[]?[] byDepth, int count, IBucketSource? source)
     {
-        IsPartial = isPartial;
-        IsComplete = !isPartial;
         Self = self;
         K = k;
         _byDepth = byDepth;
-        foreach (var bucket in byDepth)
-        {
-            Count += bucket.Length;
-            IsComplete &= bucket.Length < k;
-        }
+        Count = count;
+        _source = source;
     }
 
     /// <summary>The id of the peer that owns the table.</summary>
@@ -34,16 +31,26 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
     public int Count { get; }
 
     /// <summary>Whether no bucket is full. In that case the table most likely contains the whole network.</summary>
-    public bool IsComplete { get; }
+    public bool IsComplete
+    {
+        get
+        {
+            var depth = 0;
+            while (depth < _byDepth.Length && SizeAt(depth) < K)
+                depth++;
+
+            return depth == _byDepth.Length && !IsPartial;
+        }
+    }
 
     /// <summary>Whether live contacts were refused because of their network. Then even the nearest buckets may lack peers.</summary>
-    internal bool IsPartial { get; }
+    internal bool IsPartial { get; private init; }
 
     /// <summary>The lowest bucket that may have contacts, or 256 if the table is empty.</summary>
     public int LowestBucket => PeerId.Bits - _byDepth.Length;
 
     /// <summary>Creates an empty table.</summary>
-    public static NeighbourSnapshot Empty(PeerId self, int k) => new(self, k, []);
+    public static NeighbourSnapshot Empty(PeerId self, int k) => new(self, k, [], count: 0, source: null);
 
     /// <summary>Creates a table from given contacts, for simulations and tests.</summary>
     /// <param name="self">The id of the peer that owns the table.</param>
@@ -65,58 +72,31 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
             }
         }
 
-        return new NeighbourSnapshot(self, k, buckets);
+        return new NeighbourSnapshot(self, k, buckets, buckets.Sum(bucket => bucket.Length), source: null);
     }
+
+    /// <summary>Creates a table that gets each bucket from a source when it is first read.</summary>
+    internal static NeighbourSnapshot From(PeerId self, int k, IBucketSource source) =>
+        new(self, k, new TableEntry[source.Depths][], Enumerable.Range(0, source.Depths).Sum(source.SizeAt), source);
 
     /// <summary>Returns the contacts of a bucket, least recently seen first.</summary>
     /// <param name="index">The bucket, 0 to 255.</param>
-    public ReadOnlySpan<TableEntry> Bucket(int index)
-    {
-        var depth = PeerId.Bits - 1 - index;
-        return depth < _byDepth.Length ? _byDepth[depth] : [];
-    }
+    public ReadOnlySpan<TableEntry> Bucket(int index) => View(PeerId.Bits - 1 - index);
 
     /// <summary>Returns the contact with this id, or null.</summary>
-    public Contact? Find(in PeerId id)
-    {
-        foreach (ref readonly var entry in BucketOf(id))
-        {
-            if (entry.IsOf(id))
-                return entry.Contact;
-        }
-
-        return null;
-    }
+    public Contact? Find(in PeerId id) => EntryOf(id)?.Contact;
 
     /// <summary>Returns the smoothed round trip to a contact, or null if none was measured or the contact is not in the table.</summary>
-    public TimeSpan? RoundTripTo(in PeerId id)
-    {
-        foreach (ref readonly var entry in BucketOf(id))
-        {
-            if (entry.IsOf(id))
-                return entry.RoundTrip;
-        }
-
-        return null;
-    }
+    public TimeSpan? RoundTripTo(in PeerId id) => EntryOf(id)?.RoundTrip;
 
     /// <summary>Whether the table has a contact with this id.</summary>
     public bool Contains(in PeerId id) => Find(id) is not null;
 
     /// <summary>Whether the bucket for this id has room for another contact.</summary>
-    public bool HasRoomFor(in PeerId id) => BucketOf(id).Length < K;
+    public bool HasRoomFor(in PeerId id) => SizeAt(Self.DistanceTo(id).LeadingZeros) < K;
 
     /// <summary>Whether the table has a contact with this id that is not a suspect.</summary>
-    public bool Trusts(in PeerId id)
-    {
-        foreach (ref readonly var entry in BucketOf(id))
-        {
-            if (entry.IsOf(id))
-                return !entry.IsSuspect;
-        }
-
-        return false;
-    }
+    public bool Trusts(in PeerId id) => EntryOf(id) is { IsSuspect: false };
 
     /// <summary>Returns the contacts closest to an id in a new array, closest first.</summary>
     /// <param name="target">The id to measure distances to.</param>
@@ -134,38 +114,81 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
     /// <param name="result">The buffer to fill, from its start.</param>
     /// <param name="skipSuspects">Whether to leave out contacts whose last exchange failed.</param>
     /// <returns>The number of contacts found.</returns>
-    public int Closest(in PeerId target, Span<Contact> result, bool skipSuspects = false)
-    {
-        Span<ulong> distances = result.Length <= ClosestSelection.OnStack ? stackalloc ulong[result.Length] : new ulong[result.Length];
-        var selection = new ClosestSelection(target, result, distances, skipSuspects);
-        selection.AddAll(Self, this);
-        return selection.Count;
-    }
+    public int Closest(in PeerId target, Span<Contact> result, bool skipSuspects = false) =>
+        new ClosestSelection(target, result, skipSuspects).From(Self, this);
 
     int IBucketsByDepth.Depths => _byDepth.Length;
 
-    ReadOnlySpan<TableEntry> IBucketsByDepth.AtDepth(int depth) => _byDepth[depth];
+    ReadOnlySpan<TableEntry> IBucketsByDepth.AtDepth(int depth) => View(depth);
 
     /// <summary>
     /// Returns the bucket whose contacts share <paramref name="depth"/> leading bits with the owner. The array never changes.
     /// </summary>
-    internal TableEntry[] View(int depth) => depth < _byDepth.Length ? _byDepth[depth] : [];
+    internal TableEntry[] View(int depth) => depth < _byDepth.Length ? _byDepth[depth] ??= _source!.EntriesAt(depth) : [];
 
-    /// <summary>Copies the list of buckets into a longer one. The buckets themselves are shared.</summary>
-    internal TableEntry[][] Views(int depths)
+    /// <summary>Returns the number of contacts in that bucket.</summary>
+    internal int SizeAt(int depth) => depth < _byDepth.Length ? _byDepth[depth]?.Length ?? _source!.SizeAt(depth) : 0;
+
+    /// <summary>Returns the next snapshot of a table. It shares the unchanged buckets with this one.</summary>
+    /// <param name="buckets">The table's buckets by depth. Null stands for one that has never changed.</param>
+    /// <param name="count">The number of contacts in the table.</param>
+    /// <param name="isPartial">See <see cref="IsPartial"/>.</param>
+    internal NeighbourSnapshot With(ReadOnlySpan<KBucket?> buckets, int count, bool isPartial)
     {
-        var views = new TableEntry[depths][];
+        var views = new TableEntry[]?[Math.Max(_byDepth.Length, buckets.Length)];
         _byDepth.CopyTo(views, 0);
         views.AsSpan(_byDepth.Length).Fill([]);
-        return views;
+        for (var depth = 0; depth < buckets.Length; depth++)
+        {
+            if (buckets[depth] is { HasChanged: true } changed)
+                views[depth] = changed.View();
+        }
+
+        return new NeighbourSnapshot(Self, K, views, count, _source) { IsPartial = isPartial };
+    }
+
+    /// <summary>
+    /// Whether messages find their way to this id without a contact for it: its bucket has others, and lies beyond the k closest contacts,
+    /// which a peer has to know completely.
+    /// </summary>
+    internal bool HasEnoughAround(in PeerId id)
+    {
+        var (own, nearer) = (Self.DistanceTo(id).LeadingZeros, 0);
+        for (var depth = own + 1; depth < _byDepth.Length && nearer < K; depth++)
+            nearer += SizeAt(depth);
+
+        return nearer >= K && SizeAt(own) > 0;
+    }
+
+    /// <summary>Returns the entry of the contact with this id, or null.</summary>
+    internal TableEntry? EntryOf(in PeerId id)
+    {
+        foreach (ref readonly var entry in BucketOf(id))
+        {
+            if (entry.IsOf(id))
+                return entry;
+        }
+
+        return null;
     }
 
     /// <summary>Returns the bucket for an id.</summary>
-    internal ReadOnlySpan<TableEntry> BucketOf(in PeerId id)
-    {
-        var depth = Self.DistanceTo(id).LeadingZeros;
-        return depth < _byDepth.Length ? _byDepth[depth] : [];
-    }
+    internal ReadOnlySpan<TableEntry> BucketOf(in PeerId id) => View(Self.DistanceTo(id).LeadingZeros);
+}
+
+/// <summary>
+/// Holds the buckets of a table in a smaller form. Most peers of a large simulation read only a few of theirs, and the entries of all would
+/// take most of the memory.
+/// </summary>
+internal interface IBucketSource
+{
+    /// <inheritdoc cref="IBucketsByDepth.Depths"/>
+    int Depths { get; }
+
+    int SizeAt(int depth);
+
+    /// <summary>Returns the same entries on every call, from any thread.</summary>
+    TableEntry[] EntriesAt(int depth);
 }
 
 /// <summary>The buckets of a routing table, indexed by the number of leading bits that their contacts share with the owner.</summary>

@@ -51,7 +51,7 @@ public sealed class NodeLookup
         _width = width;
         _alpha = alpha;
         _settings = settings;
-        _candidates = new List<LookupCandidate>(seeds.Count + settings.WantedFor(width));
+        _candidates = new List<LookupCandidate>(seeds.Count + (2 * settings.WantedFor(width)));
         _maxCandidates = width < settings.K ? settings.NarrowCandidates : settings.MaxCandidates;
         _paths = width < settings.K ? settings.NarrowPaths : settings.Paths;
         foreach (var seed in seeds)
@@ -358,7 +358,7 @@ public sealed class NodeLookup
         if (_candidates.Count - (Queries - _repeated) >= _maxCandidates && !ForgetFarthest(position))
             return;
 
-        _candidates.Insert(position, new LookupCandidate(contact, CandidateState.Heard, (byte)depth, Instant.Zero));
+        _candidates.Insert(position, new LookupCandidate(contact, contact.Id.Prefix ^ Target.Prefix, CandidateState.Heard, (byte)depth));
     }
 
     /// <summary>Drops the farthest unqueried contact at or after a position.</summary>
@@ -385,11 +385,12 @@ public sealed class NodeLookup
     private int PlaceOf(in PeerId id)
     {
         var candidates = CollectionsMarshal.AsSpan(_candidates);
-        int first = 0, last = candidates.Length;
+        var (first, last, distance) = (0, candidates.Length, id.Prefix ^ Target.Prefix);
         while (first < last)
         {
             var middle = (first + last) >>> 1;
-            var order = Target.CompareDistance(id, candidates[middle].Contact.Id);
+            var known = candidates[middle].Distance;
+            var order = distance == known ? Target.CompareDistance(id, candidates[middle].Contact.Id) : distance.CompareTo(known);
             if (order == 0)
                 return middle;
             if (order > 0)

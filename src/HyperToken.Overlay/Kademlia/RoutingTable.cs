@@ -69,7 +69,7 @@ public sealed class RoutingTable : IBucketsByDepth
 
     /// <summary>Whether the bucket for this id has room for another contact.</summary>
     public bool HasRoomFor(in PeerId id) =>
-        (Existing(DepthOf(id)) is { } bucket ? bucket.Count : _snapshot.View(DepthOf(id)).Length) < _settings.K;
+        (Existing(DepthOf(id)) is { } bucket ? bucket.Count : _snapshot.SizeAt(DepthOf(id))) < _settings.K;
 
     /// <summary>Whether a newcomer waits for the place of this contact.</summary>
     internal bool IsAwaited(in PeerId id) => Existing(DepthOf(id)) is { WaitingCount: > 0 } bucket && bucket.Contains(id);
@@ -156,13 +156,8 @@ public sealed class RoutingTable : IBucketsByDepth
     /// <param name="skipSuspects">Whether to leave out contacts whose last exchange failed.</param>
     /// <param name="butNot">A contact to leave out, usually the one that asks.</param>
     /// <returns>The number of contacts found.</returns>
-    public int Closest(in PeerId target, Span<Contact> result, bool skipSuspects = false, Contact? butNot = null)
-    {
-        Span<ulong> distances = result.Length <= ClosestSelection.OnStack ? stackalloc ulong[result.Length] : new ulong[result.Length];
-        var selection = new ClosestSelection(target, result, distances, skipSuspects, butNot);
-        selection.AddAll(Self, this);
-        return selection.Count;
-    }
+    public int Closest(in PeerId target, Span<Contact> result, bool skipSuspects = false, Contact? butNot = null) =>
+        new ClosestSelection(target, result, skipSuspects, butNot).From(Self, this);
 
     int IBucketsByDepth.Depths => PeerId.Bits - LowestBucket;
 
@@ -185,7 +180,7 @@ public sealed class RoutingTable : IBucketsByDepth
         {
             var bucket = Existing(PeerId.Bits - 1 - index);
             var touched = bucket?.Touched ?? _restoredAt;
-            if (touched >= before || (bucket?.Count ?? _snapshot.Bucket(index).Length) == 0)
+            if (touched >= before || (bucket?.Count ?? _snapshot.SizeAt(PeerId.Bits - 1 - index)) == 0)
                 continue;
 
             before = touched;
@@ -201,15 +196,8 @@ public sealed class RoutingTable : IBucketsByDepth
         if (!HasChanged)
             return _snapshot;
 
-        var views = _snapshot.Views(PeerId.Bits - LowestBucket);
-        for (var depth = 0; depth < _buckets.Length; depth++)
-        {
-            if (_buckets[depth] is { HasChanged: true } changed)
-                views[depth] = changed.View();
-        }
-
         HasChanged = false;
-        return _snapshot = new NeighbourSnapshot(Self, _settings.K, views, _isPartial);
+        return _snapshot = _snapshot.With(_buckets, Count, _isPartial);
     }
 
     private KBucket BucketFor(int index)
@@ -225,7 +213,7 @@ public sealed class RoutingTable : IBucketsByDepth
     private KBucket? Thawed(in PeerId id)
     {
         var depth = DepthOf(id);
-        return Existing(depth) ?? (_snapshot.View(depth).Length > 0 ? BucketFor(PeerId.Bits - 1 - depth) : null);
+        return Existing(depth) ?? (_snapshot.SizeAt(depth) > 0 ? BucketFor(PeerId.Bits - 1 - depth) : null);
     }
 
     private KBucket? Existing(int depth) => depth < _buckets.Length ? _buckets[depth] : null;

@@ -39,7 +39,7 @@ internal sealed class ChosenSupernodes
     }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline => _all.Count == 0 ? Instant.Never : _all.Min(attachment => attachment.DueAt);
+    public Instant NextDeadline => _all.Aggregate(Instant.Never, static (earliest, attachment) => Instant.Min(earliest, attachment.DueAt));
 
     /// <summary>The leaf's own score, and whether it could become a supernode.</summary>
     public (float Score, bool IsEligible) Self { get; set; }
@@ -113,6 +113,7 @@ internal sealed class ChosenSupernodes
         }
 
         var isNew = !attachment.IsAttached;
+        attachment.Measure(turn.Now);
         attachment.Answered(new SupernodeLoad(from, answer.PrimaryLeaves, answer.StandbyLeaves), answer.NetworkSize, turn.Now + NextHeartbeat());
         var before = _primary;
         if (answer.Outcome == RegisterOutcome.Primary)
@@ -149,20 +150,20 @@ internal sealed class ChosenSupernodes
     }
 
     /// <summary>
-    /// Balances the load between supernodes. From time to time the least loaded standby becomes the primary. The larger the
-    /// difference in load, the more likely the change. A standby is also exchanged for another supernode now and then, so that
-    /// new supernodes get leaves.
+    /// Chooses among the leaf's supernodes. A much nearer standby becomes the primary at once, unless it has many more leaves. From time to time
+    /// a less loaded one does: the larger the difference in load, the more likely. A standby is also exchanged for another supernode now
+    /// and then, so that new supernodes get leaves.
     /// </summary>
     public void Balance(SupernodeDirectory directory, Turn turn)
     {
         if (_primary is not { } primary || _all.Exists(attachment => !attachment.IsAttached || (attachment != primary && attachment.WantsPrimary)))
             return;
 
-        // Move only with some probability. All leaves of the same two supernodes see the same difference, and would otherwise
+        // Move for load only with some probability. All leaves of the same two supernodes see the same difference, and would otherwise
         // overload the other one together.
-        var standby = _all.Where(attachment => attachment != primary).MinBy(attachment => attachment.Load.PrimaryLeaves);
-        var difference = primary.Load.PrimaryLeaves - (standby?.Load.PrimaryLeaves ?? int.MaxValue);
-        if (standby is not null && difference > 1 && _random.Next(MoveOneIn * primary.Load.PrimaryLeaves) < difference)
+        var standby = _all.Where(attachment => attachment != primary).MinBy(attachment => attachment.CostBeside(primary));
+        var difference = primary.Load.PrimaryLeaves - (standby?.CostBeside(primary) ?? double.PositiveInfinity);
+        if (standby is not null && difference > 1 && (standby.IsMuchNearerThan(primary) || _random.Next(MoveOneIn * primary.Load.PrimaryLeaves) < difference))
             Ask(standby, isPrimary: true, turn);
         else if (_random.Next(ExchangeOneIn) == 0)
             Exchange(directory, turn);
@@ -296,6 +297,11 @@ internal sealed class ChosenSupernodes
 
     private sealed class Attachment(SupernodeLoad load, bool wantsPrimary)
     {
+        /// <summary>Is added to round trips, so that those of a local network count as equal.</summary>
+        private static readonly TimeSpan Indifference = TimeSpan.FromMilliseconds(20);
+
+        private TimeSpan? _roundTrip;
+
         public SupernodeLoad Load { get; private set; } = load;
 
         public Contact Contact => Load.Contact;
@@ -313,6 +319,18 @@ internal sealed class ChosenSupernodes
         /// <summary>The time of the first unanswered question, or null if all were answered.</summary>
         public Instant? AskedAt { get; private set; }
 
+        public bool IsMuchNearerThan(Attachment other) => DistanceBeside(other) < 0.8;
+
+        /// <summary>Returns the number of leaves, weighted by distance: at twice the round trip of the other, they count 1.4 times.</summary>
+        public double CostBeside(Attachment other) => Load.PrimaryLeaves * Math.Sqrt(DistanceBeside(other));
+
+        /// <summary>Takes the time of an answer. A short one counts at once, because a long one may have waited for a link or a busy machine.</summary>
+        public void Measure(Instant now)
+        {
+            if (Unanswered == 1 && now - AskedAt is { } time)
+                _roundTrip = _roundTrip is { } known && known < time ? known + ((time - known) / 8) : time;
+        }
+
         public void Asked(bool isPrimary, Instant now, Instant dueAt)
         {
             WantsPrimary = isPrimary;
@@ -325,6 +343,8 @@ internal sealed class ChosenSupernodes
         {
             (Load, NetworkSize, IsAttached, Unanswered, DueAt, AskedAt) = (answer, networkSize, true, 0, dueAt, null);
         }
+
+        private double DistanceBeside(Attachment other) => (_roundTrip + Indifference) / (other._roundTrip + Indifference) ?? 1;
     }
 }
 

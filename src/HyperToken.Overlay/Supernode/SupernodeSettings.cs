@@ -46,7 +46,7 @@ public sealed record SupernodeSettings
     public int SupernodesPerLeaf { get; init; } = 3;
 
     /// <summary>The number of regions into which a supernode divides the mesh for a broadcast, 1 to 255.</summary>
-    public int MeshFanOut { get; init; } = 5;
+    public int MeshFanOut { get; init; } = 24;
 
     /// <summary>The number of supernodes to aim for in any network, at least 1; see <see cref="SupernodeTarget"/>.</summary>
     public int MinSupernodes { get; init; } = 5;

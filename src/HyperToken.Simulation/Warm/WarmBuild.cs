@@ -23,7 +23,7 @@ internal static class WarmBuild
             if (tables[i] is not { } table)
                 continue;
 
-            world.Peers[i].StartWarm(SinceBefore(world, i, now), now, table);
+            world.Peers[i].StartWarm(SinceBefore(world, i, now), now, NeighbourSnapshot.From(world.Contacts[i].Id, world.Options.K, table));
         }
     }
 
@@ -50,7 +50,7 @@ internal static class Holes
     /// <param name="buckets">The table's buckets, farthest first.</param>
     /// <param name="share">The share of entries to remove, 0 to 1.</param>
     /// <param name="random">Selects the entries.</param>
-    public static void Punch(List<TableEntry[]> buckets, double share, RandomSource random)
+    public static void Punch<TEntry>(List<TEntry[]> buckets, double share, RandomSource random)
     {
         var below = Draw.Threshold(share);
         if (below == 0)

@@ -1,6 +1,5 @@
 using System.Numerics;
 using HyperToken.Overlay;
-using HyperToken.Overlay.Kademlia;
 using HyperToken.Simulation.Runs;
 
 namespace HyperToken.Simulation.Warm;
@@ -25,16 +24,16 @@ internal sealed class WarmTables
 
     private readonly SimulationWorld _world;
     private readonly Generation[] _generations;
-    private readonly NeighbourSnapshot?[] _tables;
-    private readonly Instant _now;
+    private readonly WarmTable?[] _tables;
+    private readonly WarmTable.Network _network;
     private readonly int _k;
 
     public WarmTables(SimulationWorld world, Instant now)
     {
         _world = world;
-        _now = now;
+        _network = new WarmTable.Network(world.Contacts, world.Links, now);
         _k = world.Options.K;
-        _tables = new NeighbourSnapshot?[world.Contacts.Length];
+        _tables = new WarmTable?[world.Contacts.Length];
 
         // Generation g consists of the first 2^g peers, and the last one of all peers.
         var count = BitOperations.Log2((uint)Math.Max(1, world.Contacts.Length - 1)) + 2;
@@ -48,7 +47,7 @@ internal sealed class WarmTables
     /// <param name="report">Receives the number of finished tables.</param>
     /// <param name="stop">Stops early. The remaining peers then have no table.</param>
     /// <returns>The tables by peer index.</returns>
-    public NeighbourSnapshot?[] Draw(Action<int> report, CancellationToken stop)
+    public WarmTable?[] Draw(Action<int> report, CancellationToken stop)
     {
         const int Step = 16_384;
         for (var first = 0; first < _tables.Length && !stop.IsCancellationRequested;)
@@ -64,14 +63,14 @@ internal sealed class WarmTables
         return _tables;
     }
 
-    private NeighbourSnapshot Of(int peer, int known)
+    private WarmTable Of(int peer, int known)
     {
         var random = new RandomSource(Engine.Draw.Bits(_world.Options.Seed ^ Engine.Draw.Salt("table"), (ulong)peer, 0));
         var pool = (int)Math.Min(_tables.Length, ((peer + 1L) * PoolPercent / 100) + 1);
         var early = _generations[Math.Min(_generations.Length - 1, BitOperations.Log2((uint)Math.Max(1, pool - 1)) + 1)];
         var all = _generations[^1];
         var prefix = _world.Contacts[peer].Id.Prefix;
-        var buckets = new List<TableEntry[]>();
+        var buckets = new List<int[]>();
         var (ownEarly, ownAll) = (early.Root, all.Root);
         for (var depth = 0; ownAll.Count > 1; depth++)
         {
@@ -83,14 +82,15 @@ internal sealed class WarmTables
             if (!bucket.IsFull)
                 bucket.AddEarliest(all, otherAll);
 
-            buckets.Add(Entries(peer, bucket.Chosen, random));
+            buckets.Add([.. bucket.Chosen]);
+            random.Shuffle(buckets[^1].AsSpan());
         }
 
         while (buckets.Count > 0 && buckets[^1].Length == 0)
             buckets.RemoveAt(buckets.Count - 1);
 
         Holes.Punch(buckets, _world.Options.Holes, random);
-        return NeighbourSnapshot.Of(_world.Contacts[peer].Id, _k, [.. buckets]);
+        return new WarmTable(_network, peer, buckets);
     }
 
     private void Fill(ref BucketDraw bucket, Generation early, Branch others, Branch own, int pool, int known, RandomSource random)
@@ -121,20 +121,8 @@ internal sealed class WarmTables
         if (acquaintance >= known || _tables[acquaintance] is not { } table)
             return null;
 
-        var bucket = table.Bucket(Overlay.Identity.PeerId.Bits - 1 - depth);
-        return bucket.IsEmpty ? null : _world.Directory.IndexOf(bucket[random.Next(bucket.Length)].Contact.Id);
-    }
-
-    private TableEntry[] Entries(int peer, ReadOnlySpan<int> chosen, RandomSource random)
-    {
-        Span<int> order = stackalloc int[chosen.Length];
-        chosen.CopyTo(order);
-        random.Shuffle(order);
-        var entries = new TableEntry[order.Length];
-        for (var i = 0; i < order.Length; i++)
-            entries[i] = TableEntry.Known(_world.Contacts[order[i]], _now, _world.Links.RoundTrip(peer, order[i]));
-
-        return entries;
+        var bucket = table.PeersAt(depth);
+        return bucket.IsEmpty ? null : bucket[random.Next(bucket.Length)];
     }
 }
 

@@ -19,6 +19,7 @@ public sealed class EveryOptionTests
         "--peers 40 --crash 0.3 --crash-window 0..500 --holes 0.3 --duration 5",
         "--peers 40 --crash 0.3 --crash-before --settle 1 --maintenance-pause 2",
         "--peers 40 --partition 0.5@100+1000,oneway --churn 20,5,0.5 --duration 5",
+        "--peers 40 --latency file:azure-regions.csv --churn-trace restarts.csv --broadcasts 7 --rate 1",
         "--peers 40 --hostile 0.2,0.2@crowd+lie --lookups 20 --broadcasts 3",
         "--peers 40 --hostile 0.2@drop --undefended --broadcasts 3",
         "--peers 60 --claims 4 --claim-time 2 --second-claims 1 --hostile-keepers 3 --stale 0.5 --broadcasts 1",
@@ -39,6 +40,29 @@ public sealed class EveryOptionTests
         Assert.Equal(0, exitCode);
         Assert.NotEmpty(output);
         Assert.DoesNotContain("hypertoken:", error);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task Random_combinations_of_options_should_run_or_be_refused_in_one_line(int seed)
+    {
+        var random = new Random(seed);
+        string[] options = [.. Commands.SelectMany(command => command[2..].Split(" --")).Where(option => !option.StartsWith("peers", StringComparison.Ordinal))];
+        var exitCodes = new List<int>();
+        for (var round = 0; round < 6; round++)
+        {
+            var drawn = random.GetItems(options, 4).Select(option => $"--{option}".Split(' ')).DistinctBy(option => option[0]);
+            string[] command = ["simulate", "--peers", "12", .. drawn.SelectMany(option => option)];
+
+            var (exitCode, output, error) = await Verb.RunAsync(command);
+
+            Assert.True(exitCode == 0 ? output.Length > 0 : exitCode == 2 && !error.TrimEnd().Contains('\n'), $"{string.Join(' ', command)}: {error}");
+            exitCodes.Add(exitCode);
+        }
+
+        Assert.Contains(0, exitCodes);
     }
 
     [Theory]

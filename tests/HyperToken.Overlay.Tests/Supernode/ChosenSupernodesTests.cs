@@ -206,6 +206,25 @@ public sealed class ChosenSupernodesTests
         Assert.Equal(2_000, _attachments.NetworkSize);
     }
 
+    [Theory]
+    [InlineData(20, 200, 11, true)]
+    [InlineData(20, 200, 30, false)]
+    [InlineData(1, 3, 10, false)]
+    public void A_much_nearer_standby_should_become_the_primary_unless_it_has_many_more_leaves(int nearMs, int farMs, int leaves, bool isAsked)
+    {
+        Know(2);
+        _attachments.Fill(_directory, Turns.Of(_now, _output));
+        var (far, near) = Asked() is [var first, var second] ? (first.To, second.To) : default;
+        _now += TimeSpan.FromMilliseconds(nearMs);
+        Answer(near, RegisterOutcome.Standby, leaves);
+        _now += TimeSpan.FromMilliseconds(farMs - nearMs);
+        Answer(far, RegisterOutcome.Primary);
+
+        _attachments.Balance(_directory, Turns.Of(_now, _output));
+
+        Assert.Equal(isAsked, Asked().Exists(sent => sent.To == near && sent.Frame.IsPrimary));
+    }
+
     private void Know(int count)
     {
         for (var i = 0; i < count; i++)

@@ -1,3 +1,4 @@
+using System.Reflection;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Simulation.Options;
 using HyperToken.Simulation.Options.Settings;
@@ -53,6 +54,7 @@ public sealed class SimulationSettingTests
         { "claimTime", "86400", new() { ClaimTime = TimeSpan.FromDays(1) } },
         { "secondClaims", "100", new() { SecondClaims = 100 } },
         { "hostileKeepers", "45", new() { HostileKeepers = 45 } },
+        { "churnTrace", "none", new() },
         { "k", "16", new() { K = 16 } },
         { "alpha", "5", new() { Alpha = 5 } },
         { "fanOut", "8", new() { FanOut = 8 } },
@@ -81,7 +83,7 @@ public sealed class SimulationSettingTests
         var tried = Values.Select(row => (string)((object?[])row)[0]!).ToHashSet();
 
         Assert.Equal(tried.Order(), SimulationSettings.All.Select(setting => setting.Name).Order());
-        Assert.Equal(typeof(SimulationOptions).GetProperties().Count(property => property.CanWrite), SimulationSettings.All.Count);
+        Assert.Equal(typeof(SimulationOptions).GetProperties(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic).Count(property => property.CanWrite), SimulationSettings.All.Count);
     }
 
     [Theory]

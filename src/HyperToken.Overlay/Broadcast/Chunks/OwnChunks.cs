@@ -20,29 +20,26 @@ internal sealed class OwnChunks
     /// <summary>Above this many bytes, the application waits with its next message.</summary>
     private const long MaxWaitingBytes = 16 << 20;
 
-    private readonly Queue<OwnLargeMessage> _waiting = new();
-    private readonly Dictionary<MessageId, OwnLargeMessage> _messages = [];
-    private readonly List<OwnLargeMessage> _progressed = [];
-
-    // Late chunks mean that the peer's own connection is full, where they also delay its small messages.
-    private readonly PublishWindow _window = new(FirstWindow, LargestWindow) { Slack = TimeSpan.FromMilliseconds(250) };
+    // Allocated on first use: most peers publish no large message.
+    private Sending? _sending;
     private int _underWay;
     private long _waitingBytes;
 
     /// <summary>The number of messages of which other peers have not taken over every chunk yet.</summary>
-    public int Unfinished => _messages.Count;
+    public int Unfinished => _sending?.Messages.Count ?? 0;
 
     /// <summary>Whether so much is waiting that the next message should wait too.</summary>
     public bool IsFull => _waitingBytes > MaxWaitingBytes;
 
     /// <summary>Whether other peers have yet to take over chunks of a message.</summary>
-    public bool Contains(in MessageId id) => _messages.ContainsKey(id);
+    public bool Contains(in MessageId id) => _sending?.Messages.ContainsKey(id) == true;
 
     /// <summary>Adds a message. Its chunks follow those of earlier messages.</summary>
     public void Add(OwnLargeMessage message)
     {
-        _messages.Add(message.Id, message);
-        _waiting.Enqueue(message);
+        _sending ??= new Sending();
+        _sending.Messages.Add(message.Id, message);
+        _sending.Waiting.Enqueue(message);
         _waitingBytes += message.Length;
     }
 
@@ -50,14 +47,14 @@ internal sealed class OwnChunks
     public bool TryNext([NotNullWhen(true)] out EnvelopeBody? chunk, [NotNullWhen(true)] out OwnLargeMessage? message)
     {
         (chunk, message) = (null, null);
-        if (_underWay >= _window.Size || !_waiting.TryPeek(out message))
+        if (_sending is null || _underWay >= _sending.Window.Size || !_sending.Waiting.TryPeek(out message))
             return false;
 
         _underWay++;
         chunk = message.Next();
         _waitingBytes -= chunk.Chunk!.IsParity ? 0 : chunk.Payload.Length;
         if (message.IsSent)
-            _waiting.Dequeue();
+            _sending.Waiting.Dequeue();
 
         return true;
     }
@@ -65,25 +62,40 @@ internal sealed class OwnChunks
     /// <summary>Records that another peer has taken over a chunk, or that nobody can.</summary>
     public void OnHandedOver(HeldMessage held, Instant now)
     {
-        if (!held.IsChunk || !held.Envelope.TryOpen(out var chunk) || !_messages.TryGetValue(chunk.WholeId, out var message))
+        if (_sending is null || !held.IsChunk || !held.Envelope.TryOpen(out var chunk) || !_sending.Messages.TryGetValue(chunk.WholeId, out var message))
             return;
 
-        _window.Acknowledged(held.ReceivedAt, now, _underWay);
+        _sending.Window.Acknowledged(held.ReceivedAt, now, _underWay);
         _underWay--;
         message.OnHandedOver(chunk);
         if (message.IsHandedOver)
-            _messages.Remove(message.Id);
-        if (!_progressed.Contains(message))
-            _progressed.Add(message);
+            _sending.Messages.Remove(message.Id);
+        if (!_sending.Progressed.Contains(message))
+            _sending.Progressed.Add(message);
     }
 
     /// <summary>Tells the application how much of its large messages other peers have taken over since the last call.</summary>
     public void Report(IPeerOutput output)
     {
-        foreach (var message in _progressed)
+        if (_sending is null)
+            return;
+
+        foreach (var message in _sending.Progressed)
             output.Signal(new BroadcastProgressed(message.Id, message.HandedOverBytes, message.Length));
 
-        _progressed.Clear();
+        _sending.Progressed.Clear();
+    }
+
+    private sealed class Sending
+    {
+        public Queue<OwnLargeMessage> Waiting { get; } = new();
+
+        public Dictionary<MessageId, OwnLargeMessage> Messages { get; } = [];
+
+        public List<OwnLargeMessage> Progressed { get; } = [];
+
+        /// <summary>Late chunks mean that the peer's own connection is full, where they also delay its small messages.</summary>
+        public PublishWindow Window { get; } = new(FirstWindow, LargestWindow) { Slack = TimeSpan.FromMilliseconds(250) };
     }
 }
 

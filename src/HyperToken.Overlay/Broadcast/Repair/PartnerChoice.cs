@@ -42,11 +42,11 @@ internal static class PartnerChoice
         for (var i = 0; i < Tries; i++)
         {
             var place = random.Next(count);
-            var bucket = table.LowestBucket;
-            while (place >= table.Bucket(bucket).Length)
-                place -= table.Bucket(bucket++).Length;
+            var depth = PeerId.Bits - 1 - table.LowestBucket;
+            while (place >= table.SizeAt(depth))
+                place -= table.SizeAt(depth--);
 
-            ref readonly var entry = ref table.Bucket(bucket)[place];
+            ref readonly var entry = ref table.View(depth)[place];
             if (!entry.IsSuspect)
                 return entry.Contact;
         }

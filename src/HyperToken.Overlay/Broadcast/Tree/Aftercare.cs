@@ -39,7 +39,7 @@ internal sealed class Aftercare
         var known = 0;
         for (var bucket = table.LowestBucket; bucket < PeerId.Bits; bucket++)
         {
-            known += table.Bucket(bucket).Length;
+            known += table.SizeAt(PeerId.Bits - 1 - bucket);
             if (known > table.K)
                 return bucket;
         }

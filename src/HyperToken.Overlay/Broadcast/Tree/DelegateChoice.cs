@@ -68,7 +68,8 @@ internal static class DelegateChoice
     /// <summary>The sixth power of the load: a contact that forwards a quarter more than others counts as four times as far away.</summary>
     private static double LoadFactor(float load)
     {
-        double cubed = Math.Pow(Math.Max(LeastLoad, load), 3);
+        double counted = Math.Max(LeastLoad, load);
+        var cubed = counted * counted * counted;
         return cubed * cubed;
     }
 }

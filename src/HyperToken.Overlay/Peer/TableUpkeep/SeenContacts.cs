@@ -58,7 +58,7 @@ internal sealed class SeenContacts
             return;
 
         var table = turn.Neighbours.Table;
-        var canWait = table.Trusts(contact.Id) || (!table.HasRoomFor(contact.Id) && !table.Contains(contact.Id));
+        var canWait = table.EntryOf(contact.Id) is { } entry ? !entry.IsSuspect : !table.HasRoomFor(contact.Id);
         var isNoted = canWait ? _waiting.TryAdd(contact) : TryReport(contact);
         if (!isNoted)
             return;

@@ -210,7 +210,10 @@ export class Client {
   }
 
   received(message) {
-    const { type, fromPeerId, payload } = message;
+    const { type, fromPeerId, targetPeerId, payload } = message;
+    if (fromPeerId && !targetPeerId && this.rooms.isOutside)
+      return;
+
     if (fromPeerId === this.address && type === "p2p" && payload?.type === "hypertoken:echo")
       this.rooms.echoed();
     else if (fromPeerId)

@@ -16,6 +16,9 @@ export class Rooms {
   #members = null;
   #ownAddresses = new Set();
 
+  /** Whether a new connection has yet to enter the room. Until then it gets the broadcasts of those who are in none. */
+  isOutside = false;
+
   constructor(client, { room = null, exactRoom = null }) {
     if (room !== null && exactRoom !== null)
       throw new TypeError("Name either room or exactRoom.");
@@ -44,6 +47,7 @@ export class Rooms {
     const { address, outbox } = this.#client;
     const room = this.#client.room ?? this.#wanted;
     this.#members = new Map();
+    this.isOutside = Boolean(room) && (this.isOutside || !this.#ownAddresses.has(address));
     this.#ownAddresses.add(address);
     if (this.#request?.isWish)
       outbox.addFirst(this.#request);
@@ -125,6 +129,7 @@ export class Rooms {
     const request = this.#request;
     const members = this.#members;
     this.#request = this.#members = null;
+    this.isOutside = false;
     this.#client.flushSoon();
     if (type === "room:error" && request.room?.length > MAX_CODE)
       return request.reject(new Error(`The code of a room can have ${MAX_CODE} characters. An exactRoom can have more.`));
