@@ -162,6 +162,8 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     /// </summary>
     internal Task LeaveAtShutdownAsync() => IsLinkedToOtherSystems ? LeavePhase.LeaveAsync(this) : Task.CompletedTask;
 
+    internal bool HasLinks => Extension.Network.TryFind(Id, out var endpoint) && endpoint.Open.Any();
+
     /// <summary>Leaves, and waits at most this long for the acknowledgements of its last messages.</summary>
     internal Task LeaveAsync(TimeSpan wait)
     {

@@ -64,8 +64,8 @@ public sealed record KademliaSettings(int K = 20, int Alpha = 3)
     public TimeSpan BucketRefresh { get; init; } = TimeSpan.FromHours(1);
 
     /// <summary>
-    /// The minimum interval between snapshots that only update round trips or add to a far bucket. Other contacts that come, go or fall
-    /// silent are published at once.
+    /// The minimum interval between snapshots that only update round trips. Contacts that come, go or fall silent are published
+    /// at once.
     /// </summary>
     public TimeSpan SnapshotInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 

@@ -147,19 +147,6 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
         return new NeighbourSnapshot(Self, K, views, count, _source) { IsPartial = isPartial };
     }
 
-    /// <summary>
-    /// Whether messages find their way to this id without a contact for it: its bucket has others, and lies beyond the k closest contacts,
-    /// which a peer has to know completely.
-    /// </summary>
-    internal bool HasEnoughAround(in PeerId id)
-    {
-        var (own, nearer) = (Self.DistanceTo(id).LeadingZeros, 0);
-        for (var depth = own + 1; depth < _byDepth.Length && nearer < K; depth++)
-            nearer += SizeAt(depth);
-
-        return nearer >= K && SizeAt(own) > 0;
-    }
-
     /// <summary>Returns the entry of the contact with this id, or null.</summary>
     internal TableEntry? EntryOf(in PeerId id)
     {

@@ -80,6 +80,9 @@ public sealed class RelayComponent
         set => _module.TimeOrigin = value;
     }
 
+    /// <summary>Whether the relay's peer has no link. Nobody would hear a heartbeat then, and it is most of what an idle relay does.</summary>
+    internal bool IsAlone { get; set; }
+
     /// <summary>The relay's counters.</summary>
     public RelayCounters Counters { get; } = new();
 
@@ -268,7 +271,7 @@ public sealed class RelayComponent
         _router.DecideRoomRequests(turn);
         _letterSender.Advance(turn);
         _letterReceiver.Advance(now);
-        _presence.Advance(turn);
+        _presence.Advance(turn, IsAlone);
         _relays.ForgetSilent();
         _greeter.Advance(now);
         Disconnect(_sessions.ExpiredAt(now), now);

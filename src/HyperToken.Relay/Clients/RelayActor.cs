@@ -141,6 +141,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             case Tick:
                 _timer.Fired();
                 _turnover.FlushIfDue(_now);
+                _relay.IsAlone = !_memory.Peer.HasLinks;
                 _relay.Advance(_now, _output);
                 LookAround();
                 break;

@@ -145,19 +145,6 @@ public sealed class RoutingTableComponentTests : RoutingTableTestKit
     }
 
     [Fact]
-    public void A_further_contact_of_a_far_bucket_should_wait_for_the_next_snapshot()
-    {
-        Array.ForEach([new Contact(Ids.InBucket(Self, 200, 1)), new Contact(Ids.InBucket(Self, 201, 1)), Rivals[0]], See);
-        Assert.Equal(3, _output.Take<SnapshotPublished>().Count);
-
-        See(Rivals[1]);
-
-        Assert.Empty(_output.Take<SnapshotPublished>());
-        AdvanceToDeadline();
-        Assert.Equal(4, Assert.Single(_output.Take<SnapshotPublished>()).Neighbours.Count);
-    }
-
-    [Fact]
     public void A_question_should_be_answered_with_the_closest_trusted_contacts_but_the_asker()
     {
         var asker = Ids.Peer(1);

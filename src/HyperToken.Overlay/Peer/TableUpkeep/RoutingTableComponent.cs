@@ -221,7 +221,7 @@ public sealed class RoutingTableComponent
         switch (Refresh(contact, now, output))
         {
             case SeenOutcome.Added:
-                _isNewsUrgent |= !_published.HasEnoughAround(contact.Id);
+                _isNewsUrgent = true;
                 output.Signal(new ContactAdded(contact));
                 break;
             case SeenOutcome.Waiting:
@@ -361,8 +361,8 @@ public sealed class RoutingTableComponent
     }
 
     /// <summary>
-    /// Continues a maintenance round, and publishes a snapshot if one is due. Contacts that were evicted, fell silent or are needed
-    /// are published at once, because an outdated table misroutes messages.
+    /// Continues a maintenance round, and publishes a snapshot if one is due. Contacts that were added, evicted or fell silent are
+    /// published at once, because an outdated table misroutes messages.
     /// </summary>
     private void EndTurn(Instant now, IPeerOutput output)
     {

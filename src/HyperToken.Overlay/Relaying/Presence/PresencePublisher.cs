@@ -25,7 +25,7 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
     /// <summary>The number of messages with changes that were published.</summary>
     public ulong Version { get; private set; }
 
-    /// <summary>The number of heartbeats that were published.</summary>
+    /// <summary>The number of heartbeats that were due.</summary>
     public long Heartbeats { get; private set; }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
@@ -58,7 +58,7 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
     }
 
     /// <summary>Publishes everything that is due.</summary>
-    public void Advance(RelayTurn turn)
+    public void Advance(RelayTurn turn, bool isAlone)
     {
         if (_changesAt <= turn.Now)
             PublishChanges(turn);
@@ -69,7 +69,8 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
 
         Heartbeats++;
         _heartbeatAt = turn.Now + settings.HeartbeatInterval;
-        turn.Publish(new RelayMessage { Presence = new Presence { Version = Version, Address = settings.Address } });
+        if (!isAlone)
+            turn.Publish(new RelayMessage { Presence = new Presence { Version = Version, Address = settings.Address } });
     }
 
     private void PublishRoster(RelayTurn turn)
