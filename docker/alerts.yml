@@ -116,6 +116,7 @@ groups:
           summary: "The disk under the {{ $labels.hypertoken_file }} of {{ $labels.instance }} is nearly full"
           description: "Make room there. No restart is needed."
 
+      # Lower the limit if your certificates are valid for less than a month.
       - alert: HyperTokenCertificateEnds
         expr: hypertoken_certificate_remaining_days < 14
         annotations:

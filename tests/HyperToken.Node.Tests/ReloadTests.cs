@@ -19,8 +19,7 @@ public sealed class ReloadTests
         await first.StatusShowsAsync("3 peers, in one piece");
 
         await StepAsync($"{Old}\r\n{New}\r\n");
-        await first.StatusShowsAsync(": first, second");
-        Assert.Matches(@"secrets (\w{8}), \w{8}: first, second\s+secrets \1: leaked", await first.AskAsync("status"));
+        Assert.Matches(@"secrets (\w{8}), \w{8}: first, second\s+secrets \1: leaked", await first.StatusShowsAsync(": first, second"));
         await StepAsync($"{New}\n{Old}");
         await StepAsync(New);
         await leaked.Process.ShowsAsync("do not have the same secret");
@@ -31,8 +30,7 @@ public sealed class ReloadTests
         Assert.DoesNotContain("only for members", leaked.Process.Output);
 
         await second.Process.SignalAsync("TERM");
-        await first.StatusShowsAsync("left: second");
-        Assert.DoesNotContain("missing: second", await first.AskAsync("status"));
+        Assert.DoesNotContain("missing: second", await first.StatusShowsAsync("left: second"));
 
         async Task StepAsync(string lines)
         {
@@ -84,6 +82,30 @@ public sealed class ReloadTests
         }
     }
 
+    [Fact]
+    public async Task A_relay_should_refuse_files_that_would_let_strangers_in()
+    {
+        using var secret = new TemporaryFile(Old);
+        using var config = new TemporaryFile($"hypertoken.relay.client-token = {Old}");
+        using var relay = await Running.StartAsync("relay", "--secret-file", secret.Path, "--config", config.Path);
+        (TemporaryFile File, string Content, string Reason)[] changes =
+        [
+            (config, "", "is empty"),
+            (config, "akka.loglevel = info", "no longer check tokens"),
+            (config, $"hypertoken.relay.client-token = '{Old}'", "may be misread"),
+            (config, $"hypertoken.relay.client-token = \"{Old}, {New}\"", "commas between its secrets"),
+            (secret, $"{New}\n#{Old}", "looks like a comment"),
+        ];
+
+        foreach (var (file, content, reason) in changes)
+        {
+            var before = await File.ReadAllTextAsync(file.Path);
+            await File.WriteAllTextAsync(file.Path, content);
+            Assert.Matches($"nothing has changed, because .*{reason}", await relay.AskAsync("reload"));
+            await File.WriteAllTextAsync(file.Path, before);
+        }
+    }
+
     /// <summary>A peer or relay with an admin endpoint.</summary>
     private sealed record Running(NodeProcess Process, JsonElement Ready) : IDisposable
     {
@@ -106,8 +128,13 @@ public sealed class ReloadTests
             return said.ToString().Trim();
         }
 
-        public Task StatusShowsAsync(string text, params string[] options) =>
-            Patience.UntilAsync(async () => (await AskAsync("status", options)).Contains(text, StringComparison.Ordinal), $"status shows '{text}'");
+        /// <summary>Returns the first output of <c>status</c> that has the text.</summary>
+        public async Task<string> StatusShowsAsync(string text, params string[] options)
+        {
+            var shown = "";
+            await Patience.UntilAsync(async () => (shown = await AskAsync("status", options)).Contains(text, StringComparison.Ordinal), $"status shows '{text}'");
+            return shown;
+        }
 
         public void Dispose() => Process.Dispose();
     }

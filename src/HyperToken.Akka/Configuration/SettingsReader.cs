@@ -79,6 +79,9 @@ internal sealed class SettingsReader
     public IReadOnlyList<string> Secrets(string name, int minLength)
     {
         string[] secrets = [.. List(name, "", static text => text).SelectMany(text => text.Split(' ')).Select(text => CheckSecret(name, text, minLength))];
+        if (secrets.SkipLast(1).Any(secret => secret.EndsWith(',')))
+            throw new HyperTokenConfigurationException(PathOf(name), "a text with commas between its secrets", "a list, or a text with only spaces between them");
+
         return secrets.Length <= MaxSecrets ? secrets : throw new HyperTokenConfigurationException(PathOf(name), $"{secrets.Length} secrets", $"at most {MaxSecrets}");
     }
 

@@ -165,7 +165,10 @@ public sealed class NetworkStatus
         {
             switch (happened)
             {
-                case MembershipChanged { Change: MembershipChange.ContactAdded or MembershipChange.LinkOpened } met:
+                case MembershipChanged { Change: MembershipChange.LinkOpened } linked:
+                    _missing.Linked(linked.Contact);
+                    break;
+                case MembershipChanged { Change: MembershipChange.ContactAdded } met:
                     _missing.Met(met.Contact);
                     break;
                 case MembershipChanged { Change: MembershipChange.ContactEvicted } evicted:

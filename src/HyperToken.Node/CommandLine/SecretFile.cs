@@ -27,6 +27,7 @@ internal static class SecretFile
             var problem = SavedText.ProblemOf(text) is { } encoding ? $"it {encoding}"
                 : secrets.Length > most ? $"it has more than {(most == 1 ? "one line" : $"{most} lines")}. {Rule}"
                 : secrets is [var only] ? ProblemOf(only)
+                : secrets.Any(secret => secret is ['#', ..] or ['/', '/', ..]) ? "a line looks like a comment, but would count as a secret. Delete it."
                 : secrets.Select((secret, index) => ProblemOf(secret) is { } found ? $"in secret {index + 1} of {secrets.Length}, {found}" : null).FirstOrDefault(found => found is not null);
             return problem is null ? secrets : throw new UsageException($"{option} {path} is not a good secret: {problem}");
         }

@@ -58,14 +58,28 @@ internal static partial class ConfigFile
         UsageException NotHocon(string problem) => new($"--config {path} is not HOCON: {syntax.FirstMistake ?? problem}. See hocon/peer.conf for an example.");
     }
 
+    /// <summary>Is stricter than a start, because nobody reads the warnings of a running process.</summary>
+    /// <exception cref="UsageException">The file is empty, as a pipe is that was read before, or it may be misread.</exception>
+    public static void CheckForReload(string? path)
+    {
+        if (path is null)
+            return;
+        if (!HasContent(path))
+            throw new UsageException($"--config {path} is empty, missing or a pipe.");
+        if (new HoconSyntax(SavedText.ReplaceUndecodable(ReadText(path))).FirstMistake is { } mistake)
+            throw new UsageException($"--config {path} may be misread: {mistake}.");
+    }
+
     /// <summary>Whether a file refers to an environment variable.</summary>
-    public static bool Uses(string path, string variable)
+    public static bool Uses(string path, string variable) => HasContent(path, $"{variable}}}");
+
+    private static bool HasContent(string path, string part = "")
     {
         try
         {
             // A pipe has no length, and can be read only once.
             return (File.ResolveLinkTarget(path, returnFinalTarget: true) ?? new FileInfo(path)) is FileInfo { Length: > 0 }
-                && SavedText.Read(path).Contains($"{variable}}}", StringComparison.Ordinal);
+                && SavedText.Read(path).Contains(part, StringComparison.Ordinal);
         }
         catch (Exception failed) when (IsUnreadable(failed))
         {

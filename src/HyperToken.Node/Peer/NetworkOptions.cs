@@ -144,6 +144,7 @@ internal sealed class NetworkOptions
             SystemName = _cluster.SystemName(parsed),
             Config = LogLevelOption.Apply(level, PbmHost.Configure(pbm, config), mayChange: admin is not null),
             LogLevel = level,
+            ConfigPath = ConfigPath(parsed),
             ReadAgain = () => Read(parsed, compose),
         };
     }

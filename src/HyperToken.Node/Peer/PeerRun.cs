@@ -49,7 +49,7 @@ internal sealed class PeerRun
         await using var telemetry = await Telemetry.StartAsync(peer, _settings.Name);
         string? failure = null;
         await using (await peer.SubscribeAsync(Hear))
-        await using (var admin = await PeerSetup.OpenAdminAsync(_settings, peer, new Reloader(_settings, peer, (_, limits) => listener?.Reload(limits), _output)))
+        await using (var admin = await PeerSetup.OpenAdminAsync(_settings, peer, new Reloader(_settings, peer, config => listener?.Reload(OverlayListenerSettings.Create(config)), _output)))
         {
             PbmHost.Start(_settings, system);
             _output.Report(new PeerReadyEvent(Engine.Name, peer.Id.ToString(), address is null ? null : PeerSetup.AddressOf(peer)) { Admin = admin?.Address.ToString() });

@@ -41,6 +41,9 @@ internal sealed record PeerSettings
     /// <summary>The lowest level that is logged, in lower case.</summary>
     public required string LogLevel { get; init; }
 
+    /// <summary>The file of <c>--config</c>, or null.</summary>
+    public string? ConfigPath { get; init; }
+
     /// <summary>Reads the same options and files again.</summary>
     public required Func<PeerSettings> ReadAgain { get; init; }
 }

@@ -1,11 +1,13 @@
 using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
+using Akka.Configuration;
 using HyperToken.Node.Pbm;
 using HyperToken.Node.Peer;
 using HyperToken.Node.Reload;
 using HyperToken.Node.Reporting;
 using HyperToken.Relay.Clients;
+using HyperToken.Relay.Overlay;
 
 namespace HyperToken.Node.Relay;
 
@@ -38,7 +40,7 @@ internal sealed class RelayRun
         await using var telemetry = await Telemetry.StartAsync(peer, peerSettings.Name);
         string? failure = null;
         await using (var relay = await server.ServeAsync(peer, _settings.Clients))
-        await using (var admin = await PeerSetup.OpenAdminAsync(peerSettings, peer, new Reloader(peerSettings, peer, server.Reload, _output), new RelayQuery(relay)))
+        await using (var admin = await PeerSetup.OpenAdminAsync(peerSettings, peer, new Reloader(peerSettings, peer, config => Reload(server, config), _output), new RelayQuery(relay)))
         {
             PbmHost.Start(peerSettings, system);
             _output.Report(new RelayReadyEvent(Engine.Name, peer.Id.ToString(), own, PeerSetup.AddressOf(peer)) { Admin = admin?.Address.ToString() });
@@ -65,6 +67,16 @@ internal sealed class RelayRun
         {
             throw new UsageException($"--certificate {certificate.Path} cannot be used: {wrong.Message.TrimEnd('.')}. Name a PEM file, and its key with --certificate-key; or a PFX file without a password.");
         }
+    }
+
+    /// <summary>A file that was read while it was being written must not open the relay.</summary>
+    private void Reload(RelayServer server, Config config)
+    {
+        var (started, read) = (ClientSettings.Create(_settings.Peer.Config), ClientSettings.Create(config));
+        if ((started.ClientToken is not null && read.ClientToken is null) || (started.AllowedOrigins.Count > 0 && read.AllowedOrigins.Count == 0))
+            throw new UsageException("the relay would no longer check tokens or origins. If you want that, restart it.");
+
+        server.Reload(read, OverlayListenerSettings.Create(config));
     }
 
     private async Task WorkAsync(ActorSystem system, HyperTokenPeer peer, ClientRelay relay, CancellationToken stop)

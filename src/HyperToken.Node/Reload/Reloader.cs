@@ -2,21 +2,21 @@ using Akka.Configuration;
 using Akka.Configuration.Hocon;
 using HyperToken.Configuration;
 using HyperToken.Inspection;
+using HyperToken.Node.Configuration;
 using HyperToken.Node.Logs;
 using HyperToken.Node.Peer;
 using HyperToken.Node.Reporting;
 using HyperToken.Relay.Admin;
 using HyperToken.Relay.Clients;
-using HyperToken.Relay.Overlay;
 
 namespace HyperToken.Node.Reload;
 
 /// <summary>Reads the settings of a running peer or relay again, and applies those that can change. It checks all of them before it applies any.</summary>
 /// <param name="started">The settings with which the process has started.</param>
 /// <param name="peer">Its peer.</param>
-/// <param name="applyLimits">Gives its server the limits for clients and for other peers.</param>
+/// <param name="applyLimits">Gives its server the limits of a configuration, or throws and changes nothing.</param>
 /// <param name="output">Standard output.</param>
-internal sealed class Reloader(PeerSettings started, HyperTokenPeer peer, Action<ClientSettings, OverlayListenerSettings> applyLimits, EventWriter output) : IAdminCommand
+internal sealed class Reloader(PeerSettings started, HyperTokenPeer peer, Action<Config> applyLimits, EventWriter output) : IAdminCommand
 {
     private const string Secret = "hypertoken.network-secret", AllowedPeers = "hypertoken.allowed-peers", AdminToken = "--admin-token-file";
 
@@ -44,7 +44,10 @@ internal sealed class Reloader(PeerSettings started, HyperTokenPeer peer, Action
         try
         {
             lock (_lock)
+            {
+                ConfigFile.CheckForReload(started.ConfigPath);
                 return Apply(started.ReadAgain());
+            }
         }
         catch (Exception wrong) when (wrong is UsageException or HyperTokenConfigurationException or AdminSettingsException)
         {
@@ -55,17 +58,17 @@ internal sealed class Reloader(PeerSettings started, HyperTokenPeer peer, Action
 
     private ReloadedEvent Apply(PeerSettings read)
     {
-        var (network, clients, listener) = (HyperTokenSettings.Create(read.Config), ClientSettings.Create(read.Config), OverlayListenerSettings.Create(read.Config));
+        var network = HyperTokenSettings.Create(read.Config);
         var values = ValuesOf(read);
         var changed = values.Keys.Union(_inEffect.Keys).Where(name => values.GetValueOrDefault(name) != _inEffect.GetValueOrDefault(name)).Order(StringComparer.Ordinal).ToArray();
 
         // A peer decides at its start whom it lets read its log, by whether its network is open to everybody.
         var keepsPrivacy = IsPrivate(network) == IsPrivate(peer.Settings);
         var applied = changed.Where(name => IsReloadable(name) && (keepsPrivacy || name is not (Secret or AllowedPeers))).ToArray();
+        applyLimits(read.Config);
         if (keepsPrivacy)
             peer.ReloadAdmission(network);
 
-        applyLimits(clients, listener);
         Admin?.Reload(read.Admin!);
         LogLevelOption.Change(peer.Extension.System, read.LogLevel);
         foreach (var name in applied)

@@ -83,6 +83,15 @@ public sealed class MissingPeers
             (known.LostAddress, known.LeavingUntil, known.SeenAt, known.HasLeft) = (null, now + LeavingTime, now, true);
     }
 
+    /// <summary>Notes a new link. If the neighbour has left in order before, it is back, and its next loss counts.</summary>
+    internal void Linked(Contact neighbour)
+    {
+        if (_known.TryGetValue(neighbour.Id, out var known))
+            (known.LeavingUntil, known.HasLeft) = (default, false);
+
+        Met(neighbour);
+    }
+
     /// <summary>The peers with a name that have left in order within the last ten minutes, and were not replaced.</summary>
     internal IEnumerable<MissingPeer> Departed(Instant now) =>
         _known.Values.Where(known => known is { HasLeft: true, IsReplaced: false, Name: not null }).Select(known => new MissingPeer(known.Id, known.Name!, now - known.SeenAt));

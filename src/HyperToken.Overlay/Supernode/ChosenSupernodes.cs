@@ -150,8 +150,8 @@ internal sealed class ChosenSupernodes
     }
 
     /// <summary>
-    /// Chooses among the leaf's supernodes. A much nearer standby becomes the primary at once, unless it has many more leaves. From time to time
-    /// a less loaded one does: the larger the difference in load, the more likely. A standby is also exchanged for another supernode now
+    /// Chooses among the leaf's supernodes. From time to time a standby that is less loaded, counting its distance, becomes the primary:
+    /// the larger the difference, the more likely. A new one that is much nearer does so at once. A standby is also exchanged for another supernode now
     /// and then, so that new supernodes get leaves.
     /// </summary>
     public void Balance(SupernodeDirectory directory, Turn turn)
@@ -159,11 +159,11 @@ internal sealed class ChosenSupernodes
         if (_primary is not { } primary || _all.Exists(attachment => !attachment.IsAttached || (attachment != primary && attachment.WantsPrimary)))
             return;
 
-        // Move for load only with some probability. All leaves of the same two supernodes see the same difference, and would otherwise
+        // Move only with some probability. All leaves of the same two supernodes see the same difference, and would otherwise
         // overload the other one together.
-        var standby = _all.Where(attachment => attachment != primary).MinBy(attachment => attachment.CostBeside(primary));
+        var standby = _all.Where(attachment => attachment != primary && attachment.Load.PrimaryLeaves < _settings.MaxLeaves).MinBy(attachment => attachment.CostBeside(primary));
         var difference = primary.Load.PrimaryLeaves - (standby?.CostBeside(primary) ?? double.PositiveInfinity);
-        if (standby is not null && difference > 1 && (standby.IsMuchNearerThan(primary) || _random.Next(MoveOneIn * primary.Load.PrimaryLeaves) < difference))
+        if (standby is not null && difference > 1 && (standby.IsNewAndNearerThan(primary) || _random.Next(MoveOneIn * primary.Load.PrimaryLeaves) < difference))
             Ask(standby, isPrimary: true, turn);
         else if (_random.Next(ExchangeOneIn) == 0)
             Exchange(directory, turn);
@@ -297,10 +297,13 @@ internal sealed class ChosenSupernodes
 
     private sealed class Attachment(SupernodeLoad load, bool wantsPrimary)
     {
-        /// <summary>Is added to round trips, so that those of a local network count as equal.</summary>
+        private const int AnswersOfNew = 4;
+
+        /// <summary>Is added to round trips, so that those of a local network differ little.</summary>
         private static readonly TimeSpan Indifference = TimeSpan.FromMilliseconds(20);
 
         private TimeSpan? _roundTrip;
+        private long _answers;
 
         public SupernodeLoad Load { get; private set; } = load;
 
@@ -319,7 +322,7 @@ internal sealed class ChosenSupernodes
         /// <summary>The time of the first unanswered question, or null if all were answered.</summary>
         public Instant? AskedAt { get; private set; }
 
-        public bool IsMuchNearerThan(Attachment other) => DistanceBeside(other) < 0.8;
+        public bool IsNewAndNearerThan(Attachment other) => _answers <= AnswersOfNew && DistanceBeside(other) < 0.8;
 
         /// <summary>Returns the number of leaves, weighted by distance: at twice the round trip of the other, they count 1.4 times.</summary>
         public double CostBeside(Attachment other) => Load.PrimaryLeaves * Math.Sqrt(DistanceBeside(other));
@@ -327,6 +330,7 @@ internal sealed class ChosenSupernodes
         /// <summary>Takes the time of an answer. A short one counts at once, because a long one may have waited for a link or a busy machine.</summary>
         public void Measure(Instant now)
         {
+            _answers++;
             if (Unanswered == 1 && now - AskedAt is { } time)
                 _roundTrip = _roundTrip is { } known && known < time ? known + ((time - known) / 8) : time;
         }

@@ -79,9 +79,7 @@ internal sealed class BatchRun(IReadOnlyList<SimulationOptions> runs, long memor
         {
             try
             {
-                var joined = shared?.Value;
-                shared = null;
-                return Work(() => (joined is null ? Build(number, end.Token) : WithCores(joined.CopyFor(runs[number], new ProgressOfRun(this, number), end.Token))).Measure());
+                return Work(Prepare(number, ref shared, end.Token).Measure);
             }
             catch
             {
@@ -94,6 +92,14 @@ internal sealed class BatchRun(IReadOnlyList<SimulationOptions> runs, long memor
                     _unfinished.Remove(number);
             }
         }
+    }
+
+    /// <summary>Returns a run with a network of its own. It lets go of the shared one, so that its memory is free after the last copy.</summary>
+    private SimulationRun Prepare(int number, ref Lazy<SimulationRun>? shared, CancellationToken stop)
+    {
+        var joined = shared?.Value;
+        shared = null;
+        return Work(() => joined is null ? Build(number, stop) : WithCores(joined.CopyFor(runs[number], new ProgressOfRun(this, number), stop)));
     }
 
     private SimulationRun Build(int number, CancellationToken stop)

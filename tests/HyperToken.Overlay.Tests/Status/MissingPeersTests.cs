@@ -78,6 +78,17 @@ public sealed class MissingPeersTests
         Assert.Single(Find(minute: 3));
     }
 
+    [Fact]
+    public void A_peer_that_crashes_right_after_an_orderly_restart_should_be_missing()
+    {
+        Find(minute: 0, (1, "north", 5));
+        _missing.Left(Neighbour(1), Instant.Zero);
+        _missing.Linked(Neighbour(1));
+        _missing.Lost(Neighbour(1), Instant.Zero);
+
+        Assert.Single(Find(minute: 1));
+    }
+
     private static Contact Neighbour(ulong id) => new(PeerId.Derive(1, id), "ws://box.test/overlay");
 
     private IReadOnlyList<MissingPeer> Find(int minute, params (ulong Id, string Name, int UptimeMinutes)[] answers) => _missing.Find(

@@ -45,6 +45,8 @@ public sealed class CsvFileTests : IDisposable
     [InlineData("latency", ",a,b\na,1,-2\nb,2,1", "'-2' in line 2")]
     [InlineData("latency", ",a,b\na,1,\nb,,1", "between a and b")]
     [InlineData("latency", "", "is empty")]
+    [InlineData("latency", ",a,b\na,1,\"1,200\"\nb,2,1", "thousands")]
+    [InlineData("churnTrace", "peer,leaves,returns\n1,0,5,2", "decimal commas")]
     [InlineData("churnTrace", "peer,leaves\n1,2", "no column returns")]
     [InlineData("churnTrace", "peer,leaves,returns\n1,5,2", "in line 2")]
     [InlineData("churnTrace", "peer,leaves,returns\n1,1,5\n1,2,7", "line 3 while it is away")]

@@ -13,7 +13,7 @@ internal sealed record ChurnTrace
     private ChurnTrace(CsvFile file)
     {
         _file = file;
-        var rows = file.Rows().ToArray();
+        var rows = file.Rows();
         int[] places = [.. Columns.Select(name => Array.FindIndex(rows[0].Cells, cell => cell.Equals(name, StringComparison.OrdinalIgnoreCase)))];
         if (Array.IndexOf(places, -1) is >= 0 and var missing)
             throw file.Wrong($"has no column {Columns[missing]} in its first row");
@@ -37,7 +37,7 @@ internal sealed record ChurnTrace
 
     private Absence AbsenceIn(int line, string[] cells) =>
         (CsvFile.NumberIn(cells[0]), CsvFile.NumberIn(cells[1]), cells[2].Length == 0 ? LongestSeconds : CsvFile.NumberIn(cells[2])) is
-            (>= 0 and < SimulationOptions.MaxPeers and var peer, >= 0 and var leaves, <= LongestSeconds and var returns) && double.IsInteger(peer) && leaves <= returns
+            ( >= 0 and < SimulationOptions.MaxPeers and var peer, >= 0 and var leaves, <= LongestSeconds and var returns) && double.IsInteger(peer) && leaves <= returns
             ? new Absence(line, (int)peer, TimeSpan.FromSeconds(leaves), TimeSpan.FromSeconds(returns))
             : throw _file.Wrong($"has peer '{cells[0]}' leave at '{cells[1]}' and return at '{cells[2]}' in line {line}");
 

@@ -29,7 +29,7 @@ internal sealed record CsvFile(string Path, string Text, string Setting, string 
     }
 
     /// <summary>Returns the rows with content, each with the number of its line.</summary>
-    public IEnumerable<(int Line, string[] Cells)> Rows()
+    public (int Line, string[] Cells)[] Rows()
     {
         if (Text.Contains('\0', StringComparison.Ordinal))
             throw Wrong(SavedText.ProblemOf("\0")!.TrimEnd('.'));
@@ -38,7 +38,16 @@ internal sealed record CsvFile(string Path, string Text, string Setting, string 
             .Where(line => line.Text.TrimStart(' ', '"') is not ['#', ..] && !line.Text.StartsWith("sep=", StringComparison.Ordinal) && line.Text.AsSpan().ContainsAnyExcept(" \t,;\""))
             .ToArray();
         var separator = lines is [var first, ..] ? "\t;".FirstOrDefault(first.Text.Contains, ',') : throw Wrong("has no rows");
-        return lines.Select(line => (line.Number, CellsOf(line.Text, separator) ?? throw Wrong($"has a wrong quotation mark in line {line.Number}")));
+        var rows = lines.Select(line => (line.Number, Cells: CellsOf(line.Text, separator) ?? throw Wrong($"has a wrong quotation mark in line {line.Number}"))).ToArray();
+        foreach (var (number, cells) in rows)
+        {
+            if (cells.Skip(rows[0].Cells.Length).Any(cell => cell.Length > 0))
+                throw Wrong($"has more cells in line {number} than in its first row; with decimal commas, part the cells by semicolons");
+            if (separator == ',' && cells.FirstOrDefault(cell => cell is [.., ',', _, _, _] && NumberIn(cell) is not null) is { } unclear)
+                throw Wrong($"has '{unclear}' in line {number}, which may be a decimal comma or part the thousands; write it without a comma");
+        }
+
+        return rows;
     }
 
     /// <summary>Returns null if the cell is no number.</summary>

@@ -14,7 +14,7 @@ internal sealed record MeasuredLatency : LatencyOptions
     private MeasuredLatency(CsvFile file)
     {
         _file = file;
-        var rows = file.Rows().ToArray();
+        var rows = file.Rows();
         string[] names = [.. rows[0].Cells.Skip(1).TakeWhile(name => name.Length > 0)];
         if (names.Length == 0 || rows.Length - 1 != names.Length)
             throw file.Wrong($"names {names.Length} places in its first row, and has {rows.Length - 1} rows below it");
@@ -48,8 +48,6 @@ internal sealed record MeasuredLatency : LatencyOptions
     {
         if (!row.Cells[0].Equals(name, StringComparison.OrdinalIgnoreCase))
             throw _file.Wrong($"begins line {row.Line} with '{row.Cells[0]}', where the order of the first row has '{name}'");
-        if (row.Cells.Skip(1 + places).Any(cell => cell.Length > 0))
-            throw _file.Wrong($"has more than {places} figures in line {row.Line}; with decimal commas, part the cells by semicolons");
 
         return [.. Enumerable.Range(1, places).Select(column => row.Cells.ElementAtOrDefault(column) switch
         {
