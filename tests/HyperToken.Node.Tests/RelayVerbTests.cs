@@ -47,7 +47,10 @@ public sealed class RelayVerbTests
     {
         using var first = NodeProcess.Start("relay", "--listen", "127.0.0.1:0", "--json");
         await first.ShowsAsync("\"event\":\"ready\"");
-        using var second = NodeProcess.Start("relay", "--listen", "127.0.0.1:0", "--json", "--join", first.Events[0].GetProperty("address").GetString()!);
+
+        // It waits for up to three heartbeats, and a busy machine needs more than three seconds.
+        using var config = new TemporaryFile("hypertoken.relay.heartbeat-interval = 4 s");
+        using var second = NodeProcess.Start("relay", "--listen", "127.0.0.1:0", "--json", "--config", config.Path, "--join", first.Events[0].GetProperty("address").GetString()!);
         await second.ShowsAsync("\"event\":\"ready\"");
 
         using var client = new ClientWebSocket { Options = { Proxy = null } };

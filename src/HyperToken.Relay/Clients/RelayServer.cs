@@ -15,7 +15,6 @@ namespace HyperToken.Relay.Clients;
 public sealed class RelayServer : IAsyncDisposable
 {
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan MaxIntroduction = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
     private readonly OverlayAcceptor _overlay = new(settings: null);
     private readonly StatusPages _status = new("relay");
@@ -71,7 +70,7 @@ public sealed class RelayServer : IAsyncDisposable
         var told = settings.Relay with { Address = RelayAddress.Of(settings.Relay, peer.Contact) };
         var relay = await ClientRelay.StartAsync(peer, settings with { Relay = told }).ConfigureAwait(false);
         if (peer.Obstacle == SeedKeeper.NotTriedYet)
-            _introduced = HearOtherRelaysAsync(peer, told.HeartbeatInterval);
+            _introduced = HearOtherRelaysAsync(peer, relay, told.HeartbeatInterval);
 
         _relay.SetResult(relay);
         return relay;
@@ -94,16 +93,21 @@ public sealed class RelayServer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Ends when the peer has joined and the other relays have had time for a heartbeat. A client's welcome names them, and some clients
-    /// read no later news: they would know no way out when this relay stops.
+    /// Ends when the peer has joined and has heard the other relays, or after three heartbeats. A client's welcome names them, and some
+    /// clients read no later news: they would know no way out when this relay stops.
     /// </summary>
-    private static async Task HearOtherRelaysAsync(HyperTokenPeer peer, TimeSpan heartbeat)
+    private static async Task HearOtherRelaysAsync(HyperTokenPeer peer, ClientRelay relay, TimeSpan heartbeat)
     {
-        using var limit = new CancellationTokenSource(MaxIntroduction);
-        while (peer.Obstacle == SeedKeeper.NotTriedYet && !limit.IsCancellationRequested)
-            await Task.Delay(LookEvery).ConfigureAwait(false);
-
+        using var limit = new CancellationTokenSource(3 * heartbeat < StartTimeout ? 3 * heartbeat : StartTimeout);
+        await WhileAsync(() => peer.Obstacle == SeedKeeper.NotTriedYet).ConfigureAwait(false);
         await Task.Delay(1.25 * heartbeat, limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await WhileAsync(() => relay.Report.Relays == 0 && peer.HasLinks).ConfigureAwait(false);
+
+        async Task WhileAsync(Func<bool> holds)
+        {
+            while (holds() && !limit.IsCancellationRequested)
+                await Task.Delay(LookEvery).ConfigureAwait(false);
+        }
     }
 
     private void CountTurnedAway()
