@@ -90,7 +90,7 @@ public sealed record NodeView(
     [JsonInclude]
     internal int TopicCount { get; init; }
 
-    /// <summary>What its operator should mend, and how.</summary>
+    /// <summary>Its troubles, each with its remedy.</summary>
     [JsonInclude]
     internal IReadOnlyList<string> Troubles { get; init; } = [];
 

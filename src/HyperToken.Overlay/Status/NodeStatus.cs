@@ -88,7 +88,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     /// <summary>The number of its topics, which includes those that the answer leaves out.</summary>
     internal int TopicCount { get; init; }
 
-    /// <summary>What its operator should mend, and how.</summary>
+    /// <summary>Its troubles, each with its remedy.</summary>
     internal IReadOnlyList<string> Troubles { get; init; } = [];
 
     /// <summary>The fingerprints of its network secrets, the one in use first.</summary>

@@ -26,7 +26,7 @@ internal sealed class RouterNetwork(ulong seed = 1)
 
     public int MaxLatencyMs { get; init; } = 20;
 
-    /// <summary>What every packet takes on top of its latency.</summary>
+    /// <summary>The delay of every packet on top of its latency.</summary>
     public TimeSpan Queueing { get; set; }
 
     public PeerSettings Settings { get; init; } = new();
