@@ -16,6 +16,9 @@ internal sealed class OutgoingPack
     /// <summary>The number of contacts that get the pack, including those that have no link yet.</summary>
     public int SentTo { get; set; }
 
+    /// <summary>Whether the stream is done with the pack.</summary>
+    public bool IsAnswered => Volatile.Read(ref _isAnswered) != 0;
+
     public void AddCaller(Publication publication, EnvelopeBody message) => _callers.Add((publication, message));
 
     /// <summary>Reports to the callers that their messages are on their way.</summary>

@@ -176,10 +176,10 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
 
     void IPeerOutput.Deliver(EnvelopeBody body, int hops) => output.Deliver(body, hops);
 
-    /// <summary>Gives the links what has its number, without waiting for the stream. If that sends its pack too, receivers drop the copy.</summary>
+    /// <summary>Gives the links what has its number, without waiting for the stream. If that sends its pack just now, receivers drop the copy.</summary>
     public void SendAtOnce(Instant now)
     {
-        if (_stream is not null && _lastNotice is null)
+        if (_stream is not null && _lastNotice is null && !_pack.IsAnswered)
             _pack.Copies.ForEach(copy => output.Send(copy.Link.Remote, copy.Frame));
 
         peer.SendPack(now, output);
