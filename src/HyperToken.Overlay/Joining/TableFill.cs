@@ -5,7 +5,7 @@ namespace HyperToken.Overlay.Joining;
 
 /// <summary>
 /// Fills a routing table by lookups: first the peer's own id, then every thin sub-prefix of the farther buckets, then the own
-/// id again. This follows Maymounkov and Mazières 2002, section 2.3, but looks up eight points per bucket instead of one. A
+/// id again if that may find more. This follows Maymounkov and Mazières 2002, section 2.3, but looks up eight points per bucket instead of one. A
 /// bucket filled from a single point holds only the neighbours of that point, while broadcast trees need contacts in all parts
 /// of a bucket.
 /// </summary>
@@ -16,9 +16,11 @@ internal sealed class TableFill
     private readonly RandomSource _random;
     private int _bucket = PeerId.Bits - 1;
     private int _lowest = PeerId.Bits;
-    private int _subPrefix;
+    private PeerId _farthestNeighbour;
+    private int _round;
     private int _open;
     private bool _foundThin;
+    private bool _hasFailures;
     private Step _step;
 
     public TableFill(PeerId self, KademliaSettings settings, RandomSource random)
@@ -36,6 +38,9 @@ internal sealed class TableFill
         OwnIdAgain,
         Nothing,
     }
+
+    /// <summary>The sub-prefixes in an order that covers a bucket evenly, even if it is full before the last has had its turn.</summary>
+    private static ReadOnlySpan<byte> Spread => [0, 4, 2, 6, 1, 5, 3, 7];
 
     public int Lookups { get; private set; }
 
@@ -73,7 +78,7 @@ internal sealed class TableFill
 
                 // Without this lookup, a lossy network reaches some peers only by repair. If no part was thin, the first lookup of the
                 // own id is recent enough.
-                _step = _foundThin ? Step.OwnIdAgain : Step.Nothing;
+                _step = _foundThin && (_hasFailures || HasManyNewNeighbours(table)) ? Step.OwnIdAgain : Step.Nothing;
                 return Next(table, parallelism);
             default:
                 return null;
@@ -85,10 +90,12 @@ internal sealed class TableFill
         _open--;
         Lookups++;
         Queries += result.Queries;
+        _hasFailures |= result.Failures > 0;
         if (Lookups == 1)
         {
             IsSound = result.Closest.Count > result.Failures;
-            _lowest = result.Closest.Count < _settings.K ? PeerId.Bits : _self.DistanceTo(result.Closest[^1].Id).BucketIndex;
+            _farthestNeighbour = result.Closest.Count < _settings.K ? _self : result.Closest[^1].Id;
+            _lowest = result.Closest.Count < _settings.K ? PeerId.Bits : _self.DistanceTo(_farthestNeighbour).BucketIndex;
         }
 
         WasAnswered |= result.Closest.Count > 0;
@@ -102,29 +109,36 @@ internal sealed class TableFill
         return lookup;
     }
 
+    /// <summary>Whether a quarter more neighbours are known than the first lookup found. Then many peers join at once, and may have missed each other.</summary>
+    private bool HasManyNewNeighbours(NeighbourSnapshot table)
+    {
+        var many = _settings.K + (_settings.K / 4) + 1;
+        return table.Count >= many && _self.CompareDistance(table.Closest(_self, many)[^1].Id, _farthestNeighbour) <= 0;
+    }
+
     /// <summary>
-    /// Finds the next sub-prefix with too few contacts. It skips buckets closer than the k-th closest contact, because the
-    /// lookup of the own id has found all peers there.
+    /// Finds the next sub-prefix with too few contacts. The buckets take turns, so that each lookup begins with the contacts that the one
+    /// before has found in its bucket. Buckets closer than the k-th closest contact are skipped: the lookup of the own id has found all
+    /// peers there.
     /// </summary>
     private (PeerId Target, int Width, int Bucket)? NextThin(NeighbourSnapshot table)
     {
         Span<int> counts = stackalloc int[KademliaSettings.SubPrefixes];
-        for (; _bucket >= _lowest; _bucket--, _subPrefix = 0)
+        for (; _round < KademliaSettings.SubPrefixes; _round++, _bucket = PeerId.Bits - 1)
         {
-            var entries = table.Bucket(_bucket);
-            if (entries.Length >= _settings.K)
-                continue;
-
-            KBucket.CountSubPrefixes(_self, entries, counts);
-            while (_subPrefix < KademliaSettings.SubPrefixes)
+            while (_bucket >= _lowest)
             {
-                var subPrefix = _subPrefix++;
+                var (bucket, subPrefix) = (_bucket--, Spread[_round]);
+                var entries = table.Bucket(bucket);
+                if (entries.Length >= _settings.K)
+                    continue;
+
+                KBucket.CountSubPrefixes(_self, entries, counts);
                 if (counts[subPrefix] >= _settings.ThinBelow)
                     continue;
 
                 _foundThin = true;
-                var target = Distance.InBucket(_bucket, subPrefix, KademliaSettings.SubPrefixBits, _random).From(_self);
-                return (target, _settings.RefreshWidth, _bucket);
+                return (Distance.InBucket(bucket, subPrefix, KademliaSettings.SubPrefixBits, _random).From(_self), _settings.RefreshWidth, bucket);
             }
         }
 

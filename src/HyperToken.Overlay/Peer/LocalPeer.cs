@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Claims;
@@ -20,7 +21,7 @@ public sealed class LocalPeer
     private readonly RandomSource _random;
     private readonly RoutingTableComponent _table;
     private SupernodeComponent? _role;
-    private Dictionary<uint, LookupComponent>? _lookups;
+    private List<LookupComponent>? _lookups;
     private readonly SignalPump _pump;
     private Instant? _deadline;
 
@@ -213,7 +214,7 @@ public sealed class LocalPeer
         if (_lookups is not { Count: > 0 })
             return next;
 
-        foreach (var lookup in _lookups.Values)
+        foreach (var lookup in _lookups)
             next = Instant.Min(next, lookup.NextDeadline);
 
         return next;
@@ -222,7 +223,7 @@ public sealed class LocalPeer
     /// <summary>Advances the lookups that are due. It iterates over a copy, because some of them end and are removed.</summary>
     private void AdvanceLookups(Instant now)
     {
-        foreach (var lookup in _lookups!.Values.ToArray())
+        foreach (var lookup in _lookups!.ToArray())
         {
             if (lookup.NextDeadline > now)
                 continue;
@@ -252,21 +253,32 @@ public sealed class LocalPeer
         {
             case LookupRequested request:
                 var lookup = new LookupComponent(Peer.Self.Id, request, _settings.Kademlia);
-                (_lookups ??= []).Add(request.Number, lookup);
+                (_lookups ??= []).Add(lookup);
                 lookup.Start(now, _pump);
                 RemoveIfCompleted(lookup);
                 break;
             case QueryAnswered answer:
-                if (_lookups is not null && _lookups.TryGetValue(LookupComponent.NumberOf(answer.Request), out var asked))
+                if (FindLookup(LookupComponent.NumberOf(answer.Request)) is { } asked)
                     Handle(asked, signal, now);
                 else
                     Peer.CountUnmatchedReply();
                 break;
             default:
-                foreach (var running in _lookups?.Values.ToArray() ?? [])
+                foreach (var running in _lookups?.ToArray() ?? [])
                     Handle(running, signal, now);
                 break;
         }
+    }
+
+    private LookupComponent? FindLookup(uint number)
+    {
+        foreach (var lookup in CollectionsMarshal.AsSpan(_lookups))
+        {
+            if (lookup.Number == number)
+                return lookup;
+        }
+
+        return null;
     }
 
     private void Handle(LookupComponent lookup, PeerSignal signal, Instant now)
@@ -278,7 +290,7 @@ public sealed class LocalPeer
     private void RemoveIfCompleted(LookupComponent lookup)
     {
         if (lookup.IsCompleted)
-            _lookups?.Remove(lookup.Number);
+            _lookups?.Remove(lookup);
     }
 
     /// <summary>Queues signals while a component runs, so that no component is re-entered, and dispatches them in order.</summary>

@@ -123,6 +123,9 @@ internal sealed partial class SimulatedPeer : IPeerOutput
         return true;
     }
 
+    /// <summary>Returns the contact record with which a frame was sent.</summary>
+    public Contact SenderOf(in SimulatedEvent item) => (item.IsFromLeaf ? _world.LeafContacts : _world.Contacts)[item.Sender];
+
     /// <summary>Runs the timers that are due.</summary>
     public void Advance(Instant now)
     {
@@ -316,7 +319,7 @@ internal sealed partial class SimulatedPeer : IPeerOutput
 
     private void OnFrame(in SimulatedEvent item, Frame frame)
     {
-        var from = (item.IsFromLeaf ? _world.LeafContacts : _world.Contacts)[item.Sender];
+        var from = SenderOf(item);
         _worker.Traffic.CountReceived(frame);
         _links?.Used(from.Id, item.Time);
         if (item.OpensLink)

@@ -301,8 +301,8 @@ public sealed class MembershipTests
 
         var running = _output.Take<LookupRequested>();
         Assert.Equal(Settings.RefreshParallelism, running.Count);
-        Assert.All(running, request => Assert.Equal(255, Self.DistanceTo(request.Target).BucketIndex));
-        Assert.Equal(Enumerable.Repeat(255, 4), _output.Take<BucketTouched>().Select(touched => touched.Bucket));
+        Assert.Equal([255, 254, 253, 252], running.Select(request => Self.DistanceTo(request.Target).BucketIndex));
+        Assert.Equal([255, 254, 253, 252], _output.Take<BucketTouched>().Select(touched => touched.Bucket));
     }
 
     private void Join(params Contact[] seeds) => _membership.Join(seeds, Turn);

@@ -52,7 +52,7 @@ public sealed class TableFillTests
     }
 
     [Fact]
-    public void Thin_sub_prefixes_of_the_farther_buckets_should_be_looked_up_and_then_the_own_id_again()
+    public void Thin_sub_prefixes_of_the_farther_buckets_should_be_looked_up_in_turns_and_far_apart()
     {
         // The k closest contacts extend to bucket 252. In bucket 255, one sub-prefix is populated.
         var known = Enumerable.Range(0, Settings.ThinBelow).Select(i => new Contact(Ids.InSubPrefix(Self, 255, 5, i)));
@@ -63,15 +63,6 @@ public sealed class TableFillTests
         var targets = new List<(int Bucket, int SubPrefix)>();
         while (Next(table) is { } next)
         {
-            if (next.Bucket < 0)
-            {
-                Assert.Equal((Self, Settings.K), (next.Target, next.Width));
-                Assert.True(targets.Count > 0);
-                _fill.Completed(Result(Settings.K, bucket: 252));
-                Assert.Null(Next(table));
-                break;
-            }
-
             var distance = Self.DistanceTo(next.Target);
             Assert.Equal(next.Bucket, distance.BucketIndex);
             Assert.Equal(Settings.RefreshWidth, next.Width);
@@ -80,13 +71,35 @@ public sealed class TableFillTests
         }
 
         var expected =
+            from subPrefix in new[] { 0, 4, 2, 6, 1, 5, 3, 7 }
             from bucket in new[] { 255, 254, 253, 252 }
-            from subPrefix in Enumerable.Range(0, KademliaSettings.SubPrefixes)
             where (bucket, subPrefix) != (255, 5)
             select (bucket, subPrefix);
         Assert.Equal(expected, targets);
         Assert.True(_fill.IsDone);
-        Assert.Equal(targets.Count + 2, _fill.Lookups);
+        Assert.Equal(targets.Count + 1, _fill.Lookups);
+    }
+
+    [Theory]
+    [InlineData(0, 5, false)]
+    [InlineData(1, 0, true)]
+    [InlineData(0, 6, true)]
+    public void The_own_id_should_be_looked_up_again_after_a_failure_or_with_many_new_neighbours(int failures, int newNeighbours, bool isRepeated)
+    {
+        var first = Result(Settings.K, bucket: 254);
+        var table = Tables.Snapshot(Self, first.Closest.Concat(Result(newNeighbours, bucket: 250).Closest));
+        Next(Empty);
+        _fill.Completed(first with { Closest = [.. first.Closest.OrderBy(contact => Self.DistanceTo(contact.Id))] });
+
+        var last = default(PeerId);
+        while (Next(table) is { } next)
+        {
+            last = next.Target;
+            _fill.Completed(Result(2, failures: failures));
+        }
+
+        Assert.True(_fill.IsDone);
+        Assert.Equal(isRepeated, last == Self);
     }
 
     [Fact]

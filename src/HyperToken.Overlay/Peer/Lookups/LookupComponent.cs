@@ -27,13 +27,13 @@ public sealed class LookupComponent
     {
         ArgumentNullException.ThrowIfNull(request);
         ArgumentNullException.ThrowIfNull(settings);
-        (_self, _request, _settings) = (self, request, settings);
+        (_self, _request, _settings, Number) = (self, request, settings, request.Number);
         _region = request.Region is { } region ? new RegionAnswers(self, request, region) : null;
         _lookup = Begin(request.Width);
     }
 
     /// <summary>Identifies the lookup among the lookups of its peer.</summary>
-    public uint Number => _request.Number;
+    public uint Number { get; }
 
     /// <summary>Whether the lookup has ended and its result was reported.</summary>
     public bool IsCompleted { get; private set; }
