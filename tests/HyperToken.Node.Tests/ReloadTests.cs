@@ -106,6 +106,19 @@ public sealed class ReloadTests
         }
     }
 
+    [Fact]
+    public async Task A_relay_should_keep_checking_a_token_that_a_reload_has_brought()
+    {
+        using var config = new TemporaryFile("akka.loglevel = info");
+        using var relay = await Running.StartAsync("relay", "--config", config.Path);
+        await File.WriteAllTextAsync(config.Path, $"akka.loglevel = info, hypertoken.relay.client-token = {Old}");
+        Assert.Equal("reloaded: hypertoken.relay.client-token", await relay.AskAsync("reload"));
+
+        await File.WriteAllTextAsync(config.Path, "akka.loglevel = info");
+
+        Assert.Contains("no longer check tokens", await relay.AskAsync("reload"));
+    }
+
     /// <summary>A peer or relay with an admin endpoint.</summary>
     private sealed record Running(NodeProcess Process, JsonElement Ready) : IDisposable
     {

@@ -34,6 +34,9 @@ internal sealed class Admission(HyperTokenSettings settings)
         return IsWelcome(guest);
     }
 
+    /// <summary>Whether a connection was admitted, but would no longer be.</summary>
+    public bool IsRevoked(IByteChannel channel) => _guests.TryGetValue(channel, out var guest) && !IsWelcome(guest);
+
     public void OnOtherSecret(string remoteName)
     {
         Interlocked.Increment(ref _otherSecrets);

@@ -228,9 +228,17 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
             channel.Close(LinkCloseReason.Surplus);
     }
 
-    /// <summary>Makes a link of a byte stream, with these frames behind its hello. Returns false if the peer is about to stop.</summary>
+    /// <summary>Makes a link of a byte stream, with these frames behind its hello. Returns false if it is not wanted any more.</summary>
     private bool TryStart(IByteChannel channel, Contact? dialled, PeerId? proven, IReadOnlyList<Frame?> frames)
     {
+        // A reload right after the handshake has found no link to close.
+        if (_memory.Authentication?.Admission.IsRevoked(channel) == true)
+        {
+            _self.Detach(channel);
+            channel.Close(LinkCloseReason.Excess);
+            return false;
+        }
+
         var link = new StreamLink(channel, _self, _settings.Link, _settings.MaxFrameBytes, dialled, proven);
         if (!_self.TryReplace(channel, link))
         {

@@ -40,7 +40,7 @@ internal sealed class RelayRun
         await using var telemetry = await Telemetry.StartAsync(peer, peerSettings.Name);
         string? failure = null;
         await using (var relay = await server.ServeAsync(peer, _settings.Clients))
-        await using (var admin = await PeerSetup.OpenAdminAsync(peerSettings, peer, new Reloader(peerSettings, peer, config => Reload(server, config), _output), new RelayQuery(relay)))
+        await using (var admin = await PeerSetup.OpenAdminAsync(peerSettings, peer, new Reloader(peerSettings, peer, config => Reload(server, relay, config), _output), new RelayQuery(relay)))
         {
             PbmHost.Start(peerSettings, system);
             _output.Report(new RelayReadyEvent(Engine.Name, peer.Id.ToString(), own, PeerSetup.AddressOf(peer)) { Admin = admin?.Address.ToString() });
@@ -70,10 +70,10 @@ internal sealed class RelayRun
     }
 
     /// <summary>A file that was read while it was being written must not open the relay.</summary>
-    private void Reload(RelayServer server, Config config)
+    private static void Reload(RelayServer server, ClientRelay relay, Config config)
     {
-        var (started, read) = (ClientSettings.Create(_settings.Peer.Config), ClientSettings.Create(config));
-        if ((started.ClientToken is not null && read.ClientToken is null) || (started.AllowedOrigins.Count > 0 && read.AllowedOrigins.Count == 0))
+        var (running, read) = (relay.Memory.Settings, ClientSettings.Create(config));
+        if ((running.ClientToken is not null && read.ClientToken is null) || (running.AllowedOrigins.Count > 0 && read.AllowedOrigins.Count == 0))
             throw new UsageException("the relay would no longer check tokens or origins. If you want that, restart it.");
 
         server.Reload(read, OverlayListenerSettings.Create(config));

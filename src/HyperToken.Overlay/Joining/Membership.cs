@@ -34,6 +34,7 @@ internal sealed class Membership
     private int _changes;
     private int _skipped;
     private int _attempts;
+    private bool _hasLostContacts;
     private bool _isJoinDue;
     private bool _isJoinReported = true;
     private bool _isMesh;
@@ -141,6 +142,7 @@ internal sealed class Membership
                 break;
             case ContactAdded or ContactEvicted:
                 _changes++;
+                _hasLostContacts |= signal is ContactEvicted;
                 break;
             case ContactCrowded:
                 _lookups.Counters.ContactsCrowded++;
@@ -204,7 +206,8 @@ internal sealed class Membership
     private void Begin(Activity activity, Turn turn)
     {
         _activity = activity;
-        _fill = new TableFill(_self, _settings.Kademlia, _random);
+        _fill = new TableFill(_self, _settings.Kademlia, _random) { HasFailures = _hasLostContacts };
+        _hasLostContacts = false;
         Continue(turn);
     }
 

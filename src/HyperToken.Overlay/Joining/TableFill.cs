@@ -20,7 +20,6 @@ internal sealed class TableFill
     private int _round;
     private int _open;
     private bool _foundThin;
-    private bool _hasFailures;
     private Step _step;
 
     public TableFill(PeerId self, KademliaSettings settings, RandomSource random)
@@ -52,6 +51,9 @@ internal sealed class TableFill
     /// <summary>Whether more contacts answered the first lookup of the own id than failed. If not, the table is unreliable.</summary>
     public bool IsSound { get; private set; }
 
+    /// <summary>Whether contacts have failed, also just before the fill. Then the neighbours' first answers may have had gaps.</summary>
+    public bool HasFailures { get; set; }
+
     public bool HasOpen => _open > 0;
 
     public bool IsDone => _step == Step.Nothing && _open == 0;
@@ -78,7 +80,7 @@ internal sealed class TableFill
 
                 // Without this lookup, a lossy network reaches some peers only by repair. If no part was thin, the first lookup of the
                 // own id is recent enough.
-                _step = _foundThin && (_hasFailures || HasManyNewNeighbours(table)) ? Step.OwnIdAgain : Step.Nothing;
+                _step = _foundThin && (HasFailures || HasManyNewNeighbours(table)) ? Step.OwnIdAgain : Step.Nothing;
                 return Next(table, parallelism);
             default:
                 return null;
@@ -90,7 +92,7 @@ internal sealed class TableFill
         _open--;
         Lookups++;
         Queries += result.Queries;
-        _hasFailures |= result.Failures > 0;
+        HasFailures |= result.Failures > 0;
         if (Lookups == 1)
         {
             IsSound = result.Closest.Count > result.Failures;

@@ -305,6 +305,31 @@ public sealed class MembershipTests
         Assert.Equal([255, 254, 253, 252], _output.Take<BucketTouched>().Select(touched => touched.Bucket));
     }
 
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 2)]
+    public void A_round_should_look_up_the_own_id_twice_if_contacts_were_lost(bool isContactLost, int lookupsOfOwnId)
+    {
+        _neighbours.Table = Tables.Snapshot(Self, Enumerable.Range(0, Settings.Kademlia.K).Select(i => new Contact(Ids.InBucket(Self, 254, i))));
+        var found = new LookupResult(Self, _neighbours.Table.Closest(Self, Settings.Kademlia.K), 1, 1, 0, false);
+        _membership.Maintain(_output);
+        if (isContactLost)
+            Handle(new ContactEvicted(Ids.Peer(1)));
+        Handle(new ProbesFinished(1, 0));
+
+        var targets = new List<PeerId>();
+        while (_output.Take<LookupRequested>() is { Count: > 0 } requests)
+        {
+            targets.AddRange(requests.Select(request => request.Target));
+            foreach (var request in requests)
+                Handle(new LookupCompleted(request.Number, request.Purpose, found));
+            Handle(new TableSettled(SettlePurpose.Maintenance));
+        }
+
+        Assert.Single(_output.Take<MaintenanceCompleted>());
+        Assert.Equal(lookupsOfOwnId, targets.Count(target => target == Self));
+    }
+
     private void Join(params Contact[] seeds) => _membership.Join(seeds, Turn);
 
     private void Joined()

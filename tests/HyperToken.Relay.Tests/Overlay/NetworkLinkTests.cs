@@ -1,9 +1,13 @@
 using System.Net;
 using System.Net.WebSockets;
 using System.Text;
+using Akka.Actor;
+using HyperToken.Configuration;
 using HyperToken.Links;
+using HyperToken.Links.Channels;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Wire;
 using HyperToken.Relay.Tests.Clients;
 
 namespace HyperToken.Relay.Tests.Overlay;
@@ -96,6 +100,22 @@ public sealed class NetworkLinkTests : IAsyncLifetime
         Assert.Contains("it belongs to a network with a secret, and this peer has none", (await Assert.ThrowsAsync<DialException>(() => stranger.JoinAsync(a))).Message);
         Assert.Contains("it and this peer do not have the same secret", (await Assert.ThrowsAsync<DialException>(() => a.JoinAsync(stranger))).Message);
         Assert.Single((await a.Peer.InspectAsync()).Links);
+    }
+
+    [Fact]
+    public async Task A_secret_that_is_dropped_right_after_a_handshake_should_open_no_link()
+    {
+        await using var member = await NetworkPeer.StartAsync("hypertoken.network-secret = the-secret-that-leaked");
+        using var keys = KeyPair.Generate();
+        var (near, far) = PipeChannel.Pair("member", "guest", bytes: 1 << 16);
+        var dialling = new PeerAuthentication(keys, member.Peer.Settings).RunAsync(far, isDialler: true, member.Peer.Id, default);
+        var (accepted, guest) = await member.Peer.Authentication.RunAsync(near, isDialler: false, expected: null, default);
+
+        member.Peer.ReloadAdmission(HyperTokenSettings.Create("hypertoken.network-secret = the-secret-from-now-on"));
+        member.Peer.Actor.Tell(new TransportActor.InboundChannel(accepted, guest), ActorRefs.NoSender);
+
+        var reader = new FrameReader((await dialling).Channel.Input, FrameCodec.DefaultMaxFrameBytes);
+        Assert.NotNull((await reader.NextAsync().AsTask().WaitAsync(Patience.Limit)).End);
     }
 
     [Fact]
