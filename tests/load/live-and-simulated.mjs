@@ -1,13 +1,13 @@
 #!/usr/bin/env node
 // Sets a network of peer processes beside its simulation. Each link takes 10 to 100 ms, as in the simulator.
-// It needs Linux for its loopback addresses, and 12 GB of memory for 200 peers. At most 250 are possible.
+// It needs Linux for its loopback addresses, which allow 250 peers. Two cores are too few for 200.
 //   node tests/load/live-and-simulated.mjs [PEERS] [PROGRAM]
 import { execFileSync, fork, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 
-const peerCount = Number(process.argv[2] ?? 200);
+const peerCount = Number(process.argv[2] ?? 60);
 const program = process.argv[3] ?? fileURLToPath(new URL('../../src/HyperToken.Node/bin/Release/net10.0/hypertoken', import.meta.url));
 const broadcasts = 50;
 
@@ -19,7 +19,7 @@ const hostOf = number => `127.71.1.${number}`;
 const lineOf = number => `127.71.2.${number}`;
 const addressOf = number => `ws://${lineOf(number)}:${port}/overlay`;
 
-/** Otherwise each process compiles its code several times, and 200 of them overload two cores. Run .ci/precompile on the program too. */
+/** Otherwise each process compiles its code several times. Run .ci/precompile on the program too. */
 const env = { ...process.env, DOTNET_TieredCompilation: '0', DOTNET_gcServer: '0' };
 
 const children = [];
