@@ -8,21 +8,21 @@ namespace HyperToken.Simulation.Network;
 internal sealed class Quantiles
 {
     private const int Bits = 14;
-    private readonly long[] _table = new long[(1 << Bits) + 1];
 
-    private Quantiles(Func<double, double> quantile, long min, long max)
-    {
-        for (var i = 0; i < _table.Length; i++)
-        {
-            // Move the ends inwards by half a step, because the distribution itself extends to infinity.
-            var share = Math.Clamp((double)i / (1 << Bits), 0.5 / (1 << Bits), 1 - (0.5 / (1 << Bits)));
-            _table[i] = (long)Math.Clamp(quantile(share), min, max);
-        }
-    }
+    // The ends are moved inwards by half a step, because the distributions extend to infinity.
+    private static readonly double[] Shares =
+        [.. Enumerable.Range(0, (1 << Bits) + 1).Select(step => Math.Clamp(step, 0.5, (1 << Bits) - 0.5) / (1 << Bits))];
+
+    // These take longer to compute than a small network takes to simulate.
+    private static readonly Lazy<double[]> StandardNormal = new(() => [.. Shares.Select(Normal)]);
+
+    private readonly long[] _table;
+
+    private Quantiles(IEnumerable<double> values, long min, long max) => _table = [.. values.Select(value => (long)Math.Clamp(value, min, max))];
 
     /// <summary>Creates a log-normal distribution: exp(N(ln median, sigma)).</summary>
     public static Quantiles LogNormal(double median, double sigma, long min, long max) =>
-        new(share => median * Exp(sigma * Normal(share)), min, max);
+        new(StandardNormal.Value.Select(normal => median * Exp(sigma * normal)), min, max);
 
     /// <summary>Creates a Weibull distribution with a given mean. Shape 1 is the exponential distribution.</summary>
     public static Quantiles Weibull(double mean, double shape, long min, long max)
@@ -34,7 +34,7 @@ internal sealed class Quantiles
             sum += Raw((i + 0.5) / (1 << Bits), shape);
 
         var scale = mean / (sum / (1 << Bits));
-        return new Quantiles(share => scale * Raw(share, shape), min, max);
+        return new Quantiles(Shares.Select(share => scale * Raw(share, shape)), min, max);
     }
 
     /// <summary>Returns the quantile for 64 random bits.</summary>
