@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
@@ -5,14 +6,14 @@ using HyperToken.Simulation.Network;
 
 namespace HyperToken.Simulation.Warm;
 
-/// <summary>A generated routing table as the indexes of its contacts, which take a quarter of the memory of their entries.</summary>
+/// <summary>A generated routing table as the indexes of its contacts, which take a fifth of the memory of their entries.</summary>
 internal sealed class WarmTable : IBucketSource
 {
     private readonly Network _network;
     private readonly int _owner;
 
     // The place at which each bucket begins, the place at which the last one ends, and then the buckets.
-    private readonly int[] _data;
+    private readonly UInt24[] _data;
 
     /// <param name="network">What entries are made of.</param>
     /// <param name="owner">The peer that owns the table.</param>
@@ -20,30 +21,45 @@ internal sealed class WarmTable : IBucketSource
     public WarmTable(Network network, int owner, List<int[]> buckets)
     {
         (_network, _owner, Depths) = (network, owner, buckets.Count);
-        _data = new int[Depths + 1 + buckets.Sum(bucket => bucket.Length)];
-        _data[0] = Depths + 1;
+        _data = new UInt24[Depths + 1 + buckets.Sum(bucket => bucket.Length)];
+        var place = Depths + 1;
         for (var depth = 0; depth < Depths; depth++)
         {
-            buckets[depth].CopyTo(_data, _data[depth]);
-            _data[depth + 1] = _data[depth] + buckets[depth].Length;
+            _data[depth] = new UInt24(place);
+            foreach (var peer in buckets[depth])
+                _data[place++] = new UInt24(peer);
         }
+
+        _data[Depths] = new UInt24(place);
     }
 
     public int Depths { get; }
 
-    public ReadOnlySpan<int> PeersAt(int depth) => depth < Depths ? _data.AsSpan(_data[depth].._data[depth + 1]) : [];
+    public int SizeAt(int depth) => depth < Depths ? _data[depth + 1].Value - _data[depth].Value : 0;
 
-    public int SizeAt(int depth) => PeersAt(depth).Length;
+    public int PeerAt(int depth, int position) => _data[_data[depth].Value + position].Value;
 
     public TableEntry[] EntriesAt(int depth)
     {
-        var peers = PeersAt(depth);
-        var entries = new TableEntry[peers.Length];
+        var entries = new TableEntry[SizeAt(depth)];
         for (var i = 0; i < entries.Length; i++)
-            entries[i] = TableEntry.Known(_network.Contacts[peers[i]], _network.SeenAt, _network.Links.RoundTrip(_owner, peers[i]));
+        {
+            var peer = PeerAt(depth, i);
+            entries[i] = TableEntry.Known(_network.Contacts[peer], _network.SeenAt, _network.Links.RoundTrip(_owner, peer));
+        }
 
         return entries;
     }
 
     internal sealed record Network(Contact[] Contacts, LinkModel Links, Instant SeenAt);
+
+    /// <summary>Three bytes hold the index of any peer. The fourth would take a third of a gigabyte in a network of a million.</summary>
+    [StructLayout(LayoutKind.Sequential, Pack = 1)]
+    private readonly struct UInt24(int value)
+    {
+        private readonly ushort _low = (ushort)value;
+        private readonly byte _high = checked((byte)(value >> 16));
+
+        public int Value => (_high << 16) | _low;
+    }
 }

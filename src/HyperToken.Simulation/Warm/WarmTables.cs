@@ -121,8 +121,8 @@ internal sealed class WarmTables
         if (acquaintance >= known || _tables[acquaintance] is not { } table)
             return null;
 
-        var bucket = table.PeersAt(depth);
-        return bucket.IsEmpty ? null : bucket[random.Next(bucket.Length)];
+        var size = table.SizeAt(depth);
+        return size == 0 ? null : table.PeerAt(depth, random.Next(size));
     }
 }
 
