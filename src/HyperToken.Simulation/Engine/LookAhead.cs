@@ -65,7 +65,7 @@ internal static class LookAhead
         var seen = SeenOf(peer.Peer);
         Fetch(peer.Peer.Neighbours.Table, SmallBytes);
         Fetch(BucketsOf(peer), SmallBytes);
-        Fetch(LinksOf(peer), 1);
+        Fetch(SlotsOf(LinksOf(peer)), 1);
         Fetch(ContactsOf(ref WaitingOf(seen)), SmallBytes);
         Fetch(ReportedOf(seen), 1);
         Fetch(LookupsOf(peer), SmallBytes);
@@ -73,8 +73,7 @@ internal static class LookAhead
 
     private static void FetchElements(LocalPeer peer, Contact from, Frame frame)
     {
-        var links = LinksOf(peer);
-        Fetch(ref links[from.Id.GetHashCode() & (links.Length - 1)], 1);
+        FetchAt(in LinksOf(peer).FirstSlotOf(from.Id), 1);
         Fetch(ViewsOf(peer.Peer.Neighbours.Table), SmallBytes);
         if (frame is not (FindNodeFrame or FindNodeReplyFrame))
             return;
@@ -99,7 +98,7 @@ internal static class LookAhead
 
     private static void Fetch(object? start, int bytes) => Fetch(Unsafe.As<object?, nint>(ref start), bytes);
 
-    private static unsafe void Fetch<T>(ref T start, int bytes) => Fetch((nint)Unsafe.AsPointer(ref start), bytes);
+    private static unsafe void FetchAt<T>(in T start, int bytes) => Fetch((nint)Unsafe.AsPointer(in start), bytes);
 
     /// <summary>A prefetch is only a hint, so it does no harm if the object is shorter or has just been moved.</summary>
     private static unsafe void Fetch(nint start, int bytes)
@@ -110,7 +109,7 @@ internal static class LookAhead
 
     private static KBucket?[] BucketsOf(LocalPeer peer) => BucketsOf(TableOf(TableOf(peer)));
 
-    private static Contact?[] LinksOf(LocalPeer peer) => SlotsOf((ContactSet)peer.Peer.Neighbours.Linked);
+    private static ContactSet LinksOf(LocalPeer peer) => (ContactSet)peer.Peer.Neighbours.Linked;
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_table")]
     private static extern ref RoutingTableComponent TableOf(LocalPeer peer);
