@@ -1,10 +1,4 @@
-using System.Collections.Concurrent;
-using System.Reflection;
-using System.Reflection.Emit;
 using System.Runtime.CompilerServices;
-using System.Runtime.InteropServices;
-using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Kademlia;
 
 namespace HyperToken.Simulation.Batches;
 
@@ -12,133 +6,130 @@ namespace HyperToken.Simulation.Batches;
 /// Copies an object with everything that it refers to. It goes by the fields, so the protocol's classes need no code for it, and new
 /// state cannot be forgotten. Libraries for deep copies would copy the contacts and tables too, which never change and are most of the memory.
 /// </summary>
+/// <remarks>The graph is walked once. That notes where each reference leads, so a copy has nothing to look up.</remarks>
 internal sealed class GraphCopy
 {
-    private const BindingFlags OwnFields = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+    private const int Shared = -1;
 
-    private static readonly Type[] Immutable = [typeof(string), typeof(Contact), typeof(NeighbourSnapshot)];
-    private static readonly MethodInfo RedirectMethod = typeof(GraphCopy).GetMethod(nameof(Redirect), OwnFields)!;
-    private static readonly ConcurrentDictionary<Type, Plan> Plans = new();
+    // The objects by number. Those that a copy replaces come first, and then the root.
+    private readonly List<object> _originals = [];
+    private readonly int _root;
 
-    private readonly Dictionary<object, object> _copies = new(ReferenceEqualityComparer.Instance);
-    private readonly Stack<(object Copy, Action<GraphCopy, object> RedirectAll)> _open = new();
+    // The objects that hold references, and in the same order the number of the object that each reference leads to.
+    private readonly List<(int Number, Action<IReferenceVisitor, object> VisitAll)> _holders = [];
+    private readonly List<int> _targets = [];
+    private readonly List<(int Number, int Target)> _delegates = [];
 
-    /// <summary>Returns the copy. The original must rest meanwhile, but several threads may copy it at once.</summary>
+    /// <summary>Walks a graph. It must not change from now on.</summary>
     /// <param name="root">The original.</param>
-    /// <param name="replacements">Objects that are not copied, each with the one that takes its place.</param>
-    public static T Of<T>(T root, params ReadOnlySpan<(object Original, object Replacement)> replacements)
-        where T : class
+    /// <param name="replaced">Objects that are not copied, because each copy gets others in their place.</param>
+    public GraphCopy(object root, object[] replaced)
     {
-        var graph = new GraphCopy();
-        foreach (var (original, replacement) in replacements)
-            graph._copies[original] = replacement;
+        _root = replaced.Length;
+        new Survey(this, replaced).From(root);
+    }
 
-        var result = graph.CopyOf(root);
-        while (graph._open.TryPop(out var next))
-            next.RedirectAll(graph, next.Copy);
+    /// <summary>Returns a copy of the root. Several threads may call this at once.</summary>
+    /// <param name="replacements">An object for each of those that are replaced, in the same order.</param>
+    public object Make(object[] replacements)
+    {
+        var copies = new object[_originals.Count];
+        replacements.CopyTo(copies, 0);
 
-        return (T)result;
+        // Arrays come later, so that the components of a peer lie side by side, where LookAhead expects them.
+        MakeEach(original => original is Array or Delegate ? null : ShallowCopyOf(original));
+        MakeEach(original => original is Array ? ShallowCopyOf(original) : null);
+        foreach (var (number, target) in _delegates)
+            copies[number] = Delegate.CreateDelegate(_originals[number].GetType(), copies[target], ((Delegate)_originals[number]).Method);
+
+        var redirection = new Redirection(_targets, copies);
+        foreach (var (number, visitAll) in _holders)
+            visitAll(redirection, copies[number]);
+
+        return copies[_root];
+
+        void MakeEach(Func<object, object?> make)
+        {
+            for (var number = _root; number < copies.Length; number++)
+                copies[number] ??= make(_originals[number])!;
+        }
     }
 
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "MemberwiseClone")]
     private static extern object ShallowCopyOf(object original);
 
-    private static IEnumerable<FieldInfo> FieldsOf(Type? type) => type is null ? [] : type.GetFields(OwnFields).Concat(FieldsOf(type.BaseType));
-
-    /// <summary>Lists the references in a value, each as the fields that lead to it.</summary>
-    private static IEnumerable<FieldInfo[]> ReferencesIn(Type type) =>
-        Immutable.Contains(type) || type.IsPrimitive || type.IsPointer ? []
-        : type.IsValueType ? ReferencesInFieldsOf(type)
-        : [[]];
-
-    private static IEnumerable<FieldInfo[]> ReferencesInFieldsOf(Type type) =>
-        FieldsOf(type).SelectMany(field => ReferencesIn(field.FieldType), (field, rest) => (FieldInfo[])[field, .. rest]);
-
-    private static Plan PlanFor(Type type)
+    /// <summary>Numbers the objects of the graph.</summary>
+    private sealed class Survey : IReferenceVisitor
     {
-        // Objects without fields are markers, which are compared by reference.
-        if (Immutable.Contains(type) || (!type.IsArray && !FieldsOf(type).Any()))
-            return new Plan(IsShared: true, RedirectAll: null);
-        if (IsHashedByAddress(type))
-            throw new NotSupportedException($"{type} cannot be copied, because the copies of its keys would have other hash codes.");
+        private readonly Dictionary<object, int> _numbers = new(ReferenceEqualityComparer.Instance);
+        private readonly Stack<(int Number, Action<IReferenceVisitor, object> VisitAll)> _open = new();
+        private readonly GraphCopy _graph;
 
-        FieldInfo[][] references = [.. type.GetElementType() is { } element ? ReferencesIn(element) : ReferencesInFieldsOf(type)];
-        return new Plan(IsShared: false, references.Length == 0 ? null : Compile(type, references));
-    }
-
-    private static bool IsHashedByAddress(Type type) =>
-        type.IsGenericType && (type.GetGenericTypeDefinition() == typeof(Dictionary<,>) || type.GetGenericTypeDefinition() == typeof(HashSet<>))
-        && type.GenericTypeArguments[0] is var key && !Immutable.Contains(key) && key.GetMethod(nameof(GetHashCode), [])?.DeclaringType == typeof(object);
-
-    /// <summary>Makes a method that calls <see cref="Redirect"/> for each reference in an object, or in each element of an array.</summary>
-    private static Action<GraphCopy, object> Compile(Type type, FieldInfo[][] references)
-    {
-        var method = new DynamicMethod(type.Name, returnType: null, [typeof(GraphCopy), typeof(object)], typeof(GraphCopy), skipVisibility: true);
-        var code = method.GetILGenerator();
-        var (index, next) = (code.DeclareLocal(typeof(int)), code.DefineLabel());
-        code.MarkLabel(next);
-        foreach (var path in references)
+        public Survey(GraphCopy graph, object[] replaced)
         {
-            code.Emit(OpCodes.Ldarg_0);
-            code.Emit(OpCodes.Ldarg_1);
-            code.Emit(type.IsValueType ? OpCodes.Unbox : OpCodes.Castclass, type);
-            if (type.IsArray)
+            _graph = graph;
+            foreach (var original in replaced)
+                Add(original);
+        }
+
+        public void From(object root)
+        {
+            NumberOf(root);
+            while (_open.TryPop(out var holder))
             {
-                code.Emit(OpCodes.Ldloc, index);
-                code.Emit(OpCodes.Ldelema, type.GetElementType()!);
+                _graph._holders.Add(holder);
+                holder.VisitAll(this, _graph._originals[holder.Number]);
             }
-
-            foreach (var field in path)
-                code.Emit(OpCodes.Ldflda, field);
-
-            code.Emit(OpCodes.Call, RedirectMethod);
         }
 
-        if (type.IsArray)
+        public void Visit(ref object? reference) => _graph._targets.Add(NumberOf(reference));
+
+        private int NumberOf(object? original)
         {
-            // if (++index < array.Length) goto next. Empty arrays never get here.
-            code.Emit(OpCodes.Ldloc, index);
-            code.Emit(OpCodes.Ldc_I4_1);
-            code.Emit(OpCodes.Add);
-            code.Emit(OpCodes.Dup);
-            code.Emit(OpCodes.Stloc, index);
-            code.Emit(OpCodes.Ldarg_1);
-            code.Emit(OpCodes.Castclass, type);
-            code.Emit(OpCodes.Ldlen);
-            code.Emit(OpCodes.Conv_I4);
-            code.Emit(OpCodes.Blt, next);
+            if (original is null or Array { Length: 0 })
+                return Shared;
+            if (original is Delegate call)
+                return NumberOf(call);
+
+            var layout = ObjectLayout.Of(original.GetType());
+            if (layout.IsImmutable)
+                return Shared;
+            if (_numbers.TryGetValue(original, out var number))
+                return number;
+
+            number = Add(original);
+            if (layout.VisitAll is not null)
+                _open.Push((number, layout.VisitAll));
+
+            return number;
         }
 
-        code.Emit(OpCodes.Ret);
-        return method.CreateDelegate<Action<GraphCopy, object>>();
+        private int NumberOf(Delegate call)
+        {
+            var target = NumberOf(call.Target);
+            if (target == Shared)
+                return Shared;
+
+            _graph._delegates.Add((Add(call), target));
+            return _graph._delegates[^1].Number;
+        }
+
+        private int Add(object original)
+        {
+            _graph._originals.Add(original);
+            return _numbers[original] = _graph._originals.Count - 1;
+        }
     }
 
-    /// <summary>Turns a reference to an original into one to its copy.</summary>
-    private void Redirect(ref object? reference)
+    /// <summary>Turns references to originals into ones to their copies. It meets them in the order of the survey.</summary>
+    private sealed class Redirection(List<int> targets, object[] copies) : IReferenceVisitor
     {
-        if (reference is not null)
-            reference = CopyOf(reference);
+        private int _next;
+
+        public void Visit(ref object? reference)
+        {
+            if (targets[_next++] is var target and not Shared)
+                reference = copies[target];
+        }
     }
-
-    private object CopyOf(object original)
-    {
-        if (original is Delegate call)
-            return call.Target is { } target && CopyOf(target) is var moved && moved != target ? Delegate.CreateDelegate(call.GetType(), moved, call.Method) : call;
-
-        var plan = Plans.GetOrAdd(original.GetType(), PlanFor);
-        if (plan.IsShared || original is Array { Length: 0 })
-            return original;
-
-        ref var copy = ref CollectionsMarshal.GetValueRefOrAddDefault(_copies, original, out var isKnown);
-        if (isKnown)
-            return copy!;
-
-        copy = ShallowCopyOf(original);
-        if (plan.RedirectAll is not null)
-            _open.Push((copy, plan.RedirectAll));
-
-        return copy;
-    }
-
-    private sealed record Plan(bool IsShared, Action<GraphCopy, object>? RedirectAll);
 }

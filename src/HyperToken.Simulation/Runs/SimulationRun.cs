@@ -27,6 +27,7 @@ internal sealed class SimulationRun
     private readonly CancellationToken _stop;
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private readonly ChurnSchedule? _churn;
+    private readonly Lazy<Func<SimulationOptions, SimulationWorld>> _copier;
     private Instant[]? _crashes;
     private ClaimPhase? _claims;
     private TimeSpan _buildTime, _timeBefore;
@@ -44,6 +45,7 @@ internal sealed class SimulationRun
         _progress = new ProgressMeter(_world, _clock, progress);
         _stop = stop;
         _churn = ChurnSchedule.Of(_options);
+        _copier = new(_world.Copier);
     }
 
     /// <summary>The simulated network, for tests and the fault search.</summary>
@@ -66,7 +68,7 @@ internal sealed class SimulationRun
 
     /// <summary>Returns a run that goes on from a copy of this one's network, which has just been built.</summary>
     public SimulationRun CopyFor(SimulationOptions options, IProgress<SimulationProgress>? progress, CancellationToken stop) =>
-        new(() => _world.CopyFor(options), progress, stop) { _timeBefore = _buildTime };
+        new(() => _copier.Value(options), progress, stop) { _timeBefore = _buildTime };
 
     /// <summary>Runs the phases that follow <see cref="Build"/>.</summary>
     public SimulationResult Measure()

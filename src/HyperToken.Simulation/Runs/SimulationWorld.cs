@@ -107,14 +107,16 @@ internal sealed class SimulationWorld
     /// <summary>The number of broadcast frames, payload and control, that are under way.</summary>
     public long UnderWay => Workers.Sum(worker => worker.UnderWay);
 
-    /// <summary>Copies a network that has just joined, for a run with the same <see cref="JoinedNetwork.KeyOf"/>.</summary>
-    public SimulationWorld CopyFor(SimulationOptions options)
+    /// <summary>Returns a function that copies this network, which has just joined, for a run with the same <see cref="JoinedNetwork.KeyOf"/>.</summary>
+    public Func<SimulationOptions, SimulationWorld> Copier()
     {
-        var settings = PeerSettingsOfRun.Of(options);
-        return GraphCopy.Of(
-            this,
-            (Options, options), (Settings, settings), (Settings.Broadcast, settings.Broadcast), (Links, new LinkModel(options)), (_payload, PayloadBytesOf(options)),
-            (Loop.Sharers.Target!, Loop.Sharers.Target!));
+        var batch = Loop.Sharers.Target!;
+        var graph = new GraphCopy(this, replaced: [Options, Settings, Settings.Broadcast, Links, _payload, batch]);
+        return options =>
+        {
+            var settings = PeerSettingsOfRun.Of(options);
+            return (SimulationWorld)graph.Make([options, settings, settings.Broadcast, new LinkModel(options), PayloadBytesOf(options), batch]);
+        };
     }
 
     /// <summary>Whether the broadcast with this number is a large one among small ones.</summary>
