@@ -14,11 +14,12 @@ internal sealed class GraphCopy
     // The objects by number. Those that a copy replaces come first, and then the root.
     private readonly List<object> _originals = [];
     private readonly int _root;
+    private readonly List<int> _instances = [], _arrays = [];
+    private readonly List<(int Number, int Target)> _delegates = [];
 
     // The objects that hold references, and in the same order the number of the object that each reference leads to.
     private readonly List<(int Number, Action<IReferenceVisitor, object> VisitAll)> _holders = [];
     private readonly List<int> _targets = [];
-    private readonly List<(int Number, int Target)> _delegates = [];
 
     /// <summary>Walks a graph. It must not change from now on.</summary>
     /// <param name="root">The original.</param>
@@ -37,8 +38,8 @@ internal sealed class GraphCopy
         replacements.CopyTo(copies, 0);
 
         // Arrays come later, so that the components of a peer lie side by side, where LookAhead expects them.
-        MakeEach(original => original is Array or Delegate ? null : ShallowCopyOf(original));
-        MakeEach(original => original is Array ? ShallowCopyOf(original) : null);
+        foreach (var number in _instances.Concat(_arrays))
+            copies[number] = ShallowCopyOf(_originals[number]);
         foreach (var (number, target) in _delegates)
             copies[number] = Delegate.CreateDelegate(_originals[number].GetType(), copies[target], ((Delegate)_originals[number]).Method);
 
@@ -47,12 +48,6 @@ internal sealed class GraphCopy
             visitAll(redirection, copies[number]);
 
         return copies[_root];
-
-        void MakeEach(Func<object, object?> make)
-        {
-            for (var number = _root; number < copies.Length; number++)
-                copies[number] ??= make(_originals[number])!;
-        }
     }
 
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "MemberwiseClone")]
@@ -98,6 +93,7 @@ internal sealed class GraphCopy
                 return number;
 
             number = Add(original);
+            (original is Array ? _graph._arrays : _graph._instances).Add(number);
             if (layout.VisitAll is not null)
                 _open.Push((number, layout.VisitAll));
 

@@ -1,0 +1,52 @@
+using HyperToken.Simulation.Batches;
+
+namespace HyperToken.Simulation.Tests.Batches;
+
+public sealed class GraphCopyTests
+{
+    [Fact]
+    public void Each_copy_has_the_shape_of_the_original_and_changes_alone()
+    {
+        var original = new Node();
+        var child = new Node { Children = { original } };
+        original.Children.AddRange(child, child);
+        original.Touch = child.Count;
+        var graph = new GraphCopy(original, replaced: []);
+
+        var (first, second) = ((Node)graph.Make([]), (Node)graph.Make([]));
+        first.Touch!();
+
+        Assert.Same(first.Children[0], first.Children[1]);
+        Assert.Same(first, first.Children[0].Children[0]);
+        Assert.Equal([1, 0, 0], new[] { first, second, original }.Select(node => node.Children[0].Counted));
+    }
+
+    [Fact]
+    public void Each_copy_gets_its_own_replacements()
+    {
+        Node replaced = new(), one = new(), other = new();
+        var graph = new GraphCopy(new Node { Children = { replaced }, Touch = replaced.Count }, [replaced]);
+
+        var (first, second) = ((Node)graph.Make([one]), (Node)graph.Make([other]));
+        second.Touch!();
+
+        Assert.Same(one, first.Children[0]);
+        Assert.Same(other, second.Children[0]);
+        Assert.Equal([0, 0, 1], new[] { replaced, one, other }.Select(node => node.Counted));
+    }
+
+    [Fact]
+    public void A_set_that_hashes_by_address_is_refused() =>
+        Assert.Throws<NotSupportedException>(() => new GraphCopy(new HashSet<Node> { new() }, replaced: []));
+
+    private sealed class Node
+    {
+        public List<Node> Children { get; } = [];
+
+        public Action? Touch { get; set; }
+
+        public int Counted { get; private set; }
+
+        public void Count() => Counted++;
+    }
+}
