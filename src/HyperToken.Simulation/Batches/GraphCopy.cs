@@ -34,6 +34,7 @@ internal sealed class GraphCopy
     /// <param name="replacements">An object for each of those that are replaced, in the same order.</param>
     public object Make(object[] replacements)
     {
+        ArgumentOutOfRangeException.ThrowIfNotEqual(replacements.Length, _root);
         var copies = new object[_originals.Count];
         replacements.CopyTo(copies, 0);
 

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using HyperToken.Overlay;
 
 namespace HyperToken.Simulation.Engine;
@@ -10,9 +11,10 @@ internal sealed class EventCalendar
 {
     // Frames arrive within the ring. Later events are mostly timers, and few.
     private const int Ring = 4096;
-    private readonly List<EventChunk>?[] _near = new List<EventChunk>?[Ring];
-    private readonly SortedDictionary<long, List<EventChunk>> _far = [];
-    private readonly Stack<List<EventChunk>> _freeLists = [];
+
+    // The last chunk of each window. It leads to the earlier ones.
+    private readonly EventChunk?[] _near = new EventChunk?[Ring];
+    private readonly Dictionary<long, EventChunk?> _far = [];
     private readonly ChunkPool _pool;
     private long _window;
 
@@ -23,45 +25,37 @@ internal sealed class EventCalendar
     /// <summary>Adds an event. Its window must be later than the last one taken.</summary>
     public void Add(long window, in SimulatedEvent item)
     {
-        var chunks = window - _window < Ring ? Near(window) : Far(window);
-        if (chunks.Count == 0 || chunks[^1].IsFull)
-            chunks.Add(_pool.Take(chunks.Count));
+        ref var last = ref window - _window < Ring ? ref _near[window % Ring] : ref CollectionsMarshal.GetValueRefOrAddDefault(_far, window, out _);
+        if (last is null || last.IsFull)
+            last = _pool.TakeAfter(last);
 
-        chunks[^1].Add(item);
+        last.Add(item);
     }
 
     /// <summary>Moves the events of a window to <paramref name="chunks"/>. Windows must be taken in order.</summary>
     public void Take(long window, List<EventChunk> chunks)
     {
         _window = window;
-        ref var near = ref _near[window % Ring];
-        if (near is not null)
-        {
-            chunks.AddRange(near);
-            near.Clear();
-            _freeLists.Push(near);
-            near = null;
-        }
-
-        if (_far.Count > 0 && _far.Remove(window, out var far))
-            chunks.AddRange(far);
+        _far.Remove(window, out var far);
+        Collect(_near[window % Ring], chunks);
+        Collect(far, chunks);
+        _near[window % Ring] = null;
     }
 
     /// <summary>Returns all events that have not been taken.</summary>
-    public IEnumerable<SimulatedEvent> Pending() =>
-        from chunk in _near.Concat(_far.Values).SelectMany(chunks => chunks ?? [])
-        from index in Enumerable.Range(0, chunk.Count)
-        select chunk[index];
-
-    private List<EventChunk> Near(long window) =>
-        _near[window % Ring] ??= _freeLists.TryPop(out var list) ? list : [];
-
-    private List<EventChunk> Far(long window)
+    public IEnumerable<SimulatedEvent> Pending()
     {
-        if (!_far.TryGetValue(window, out var chunks))
-            _far.Add(window, chunks = []);
+        var chunks = new List<EventChunk>();
+        foreach (var last in _near.Concat(_far.Values))
+            Collect(last, chunks);
 
-        return chunks;
+        return chunks.SelectMany(chunk => Enumerable.Range(0, chunk.Count).Select(index => chunk[index]));
+    }
+
+    private static void Collect(EventChunk? last, List<EventChunk> chunks)
+    {
+        for (var chunk = last; chunk is not null; chunk = chunk.Previous)
+            chunks.Add(chunk);
     }
 }
 
@@ -80,6 +74,9 @@ internal sealed class EventChunk
 
     public int Count { get; private set; }
 
+    /// <summary>The full chunk of the same window that came before this one, or null.</summary>
+    public EventChunk? Previous { get; set; }
+
     public bool IsFull => Count == _events.Length;
 
     public ref readonly SimulatedEvent this[int index] => ref _events[index];
@@ -90,7 +87,7 @@ internal sealed class EventChunk
     public void Clear()
     {
         Array.Clear(_events, 0, Count);
-        Count = 0;
+        (Count, Previous) = (0, null);
     }
 }
 
@@ -103,18 +100,22 @@ internal sealed class ChunkPool
     private static readonly int[] Capacities = [16, 256, EventChunk.MaxCapacity];
     private readonly Stack<EventChunk>[] _free = [.. Capacities.Select(_ => new Stack<EventChunk>())];
 
-    /// <summary>Returns an empty chunk for a window that already has some.</summary>
-    public EventChunk Take(int chunksBefore)
+    /// <summary>Returns an empty chunk that follows the last one of a window, or its first if that is null.</summary>
+    public EventChunk TakeAfter(EventChunk? last)
     {
-        var size = Math.Min(chunksBefore, Capacities.Length - 1);
-        return _free[size].TryPop(out var chunk) ? chunk : new EventChunk(Capacities[size]);
+        var size = last is null ? 0 : Math.Min(SizeOf(last) + 1, Capacities.Length - 1);
+        var chunk = _free[size].TryPop(out var free) ? free : new EventChunk(Capacities[size]);
+        chunk.Previous = last;
+        return chunk;
     }
 
     public void Return(EventChunk chunk)
     {
         chunk.Clear();
-        _free[Array.IndexOf(Capacities, chunk.Capacity)].Push(chunk);
+        _free[SizeOf(chunk)].Push(chunk);
     }
+
+    private static int SizeOf(EventChunk chunk) => Array.IndexOf(Capacities, chunk.Capacity);
 }
 
 /// <summary>

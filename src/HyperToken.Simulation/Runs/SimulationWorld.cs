@@ -111,12 +111,11 @@ internal sealed class SimulationWorld
     public Func<SimulationOptions, SimulationWorld> Copier()
     {
         var batch = Loop.Sharers.Target!;
-        var graph = new GraphCopy(this, replaced: [Options, Settings, Settings.Broadcast, Links, _payload, batch]);
-        return options =>
-        {
-            var settings = PeerSettingsOfRun.Of(options);
-            return (SimulationWorld)graph.Make([options, settings, settings.Broadcast, new LinkModel(options), PayloadBytesOf(options), batch]);
-        };
+        var graph = new GraphCopy(this, replaced: PartsOf(Options, Settings, Links, _payload));
+        return options => (SimulationWorld)graph.Make(PartsOf(options, PeerSettingsOfRun.Of(options), new LinkModel(options), PayloadBytesOf(options)));
+
+        object[] PartsOf(SimulationOptions options, PeerSettings settings, LinkModel links, byte[] payload) =>
+            [options, settings, settings.Broadcast, links, payload, batch];
     }
 
     /// <summary>Whether the broadcast with this number is a large one among small ones.</summary>

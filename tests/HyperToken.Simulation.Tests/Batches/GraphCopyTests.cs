@@ -36,6 +36,10 @@ public sealed class GraphCopyTests
     }
 
     [Fact]
+    public void A_copy_without_a_replacement_for_each_replaced_object_is_refused() =>
+        Assert.Throws<ArgumentOutOfRangeException>(() => new GraphCopy(new Node(), replaced: [new Node()]).Make([]));
+
+    [Fact]
     public void A_set_that_hashes_by_address_is_refused() =>
         Assert.Throws<NotSupportedException>(() => new GraphCopy(new HashSet<Node> { new() }, replaced: []));
 

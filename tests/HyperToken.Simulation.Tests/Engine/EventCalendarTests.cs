@@ -73,10 +73,10 @@ public sealed class EventCalendarTests
     [Fact]
     public void A_chunk_given_back_keeps_nothing_alive()
     {
-        var chunk = _pool.Take(chunksBefore: 0);
+        var chunk = _pool.TakeAfter(last: null);
         chunk.Add(new SimulatedEvent(Instant.Zero, 0, 0, 0, new object()));
         _pool.Return(chunk);
-        Assert.Same(chunk, _pool.Take(chunksBefore: 0));
+        Assert.Same(chunk, _pool.TakeAfter(last: null));
         Assert.Equal(0, chunk.Count);
         Assert.Null(chunk[0].Content);
     }

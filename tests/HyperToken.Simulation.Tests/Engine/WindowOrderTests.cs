@@ -59,7 +59,7 @@ public sealed class WindowOrderTests
         foreach (var item in events)
         {
             if (_order.Chunks.Count == 0 || _order.Chunks[^1].IsFull)
-                _order.Chunks.Add(_pool.Take(_order.Chunks.Count));
+                _order.Chunks.Add(_pool.TakeAfter(_order.Chunks.LastOrDefault()));
 
             _order.Chunks[^1].Add(item);
         }
