@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Strategy;
 
 namespace HyperToken.Overlay.Broadcast.Repair;
 
@@ -84,6 +85,17 @@ internal sealed class MessageRing
         }
 
         return low;
+    }
+
+    /// <summary>Collects the messages between two positions that a contact with these abilities gets.</summary>
+    /// <remarks>They lie all over the memory. In this short loop the processor waits for many at once, and later loops find them in its cache.</remarks>
+    public void Collect(int first, int end, PlanSet abilities, List<HeldMessage> messages)
+    {
+        for (var place = first; place < end; place++)
+        {
+            if (this[place].IsFor(abilities))
+                messages.Add(this[place]);
+        }
     }
 
     private void Resize(int size)

@@ -15,6 +15,7 @@ internal sealed class DigestBuilder
     /// <summary>Messages of a stream whose ages differ by less than this share one entry.</summary>
     public static readonly TimeSpan LeastSpread = TimeSpan.FromSeconds(1);
 
+    private readonly List<HeldMessage> _suitable = [];
     private readonly Dictionary<StreamId, int> _groups = [];
     private readonly List<int> _sizes = [];
     private readonly List<(int Group, HeldMessage Message)> _included = [];
@@ -28,10 +29,10 @@ internal sealed class DigestBuilder
     /// </summary>
     public StreamRanges[] Build(MessageRing window, int first, int end, TimeSpan maxAge, Instant now, PlanSet abilities = PlanSet.All)
     {
-        for (var place = first; place < end; place++)
+        window.Collect(first, end, abilities, _suitable);
+        foreach (var message in _suitable)
         {
-            var message = window[place];
-            if (message.AgeAt(now) < maxAge && message.IsFor(abilities))
+            if (message.AgeAt(now) < maxAge)
                 Include(message);
         }
 
@@ -152,6 +153,7 @@ internal sealed class DigestBuilder
 
     private void Clear(int used)
     {
+        _suitable.Clear();
         _groups.Clear();
         _sizes.Clear();
         _included.Clear();

@@ -20,6 +20,7 @@ internal sealed class SenderLack
 
     // The first and last entry of each stream in the current digest.
     private readonly Dictionary<StreamId, (int First, int End)> _places = [];
+    private readonly List<HeldMessage> _suitable = [];
 
     /// <summary>Whether a digest of the latest messages lacks one that arrived here some seconds ago.</summary>
     /// <param name="digest">The digest.</param>
@@ -61,25 +62,29 @@ internal sealed class SenderLack
 
     private IReadOnlyList<HeldMessage> Find(DigestFrame digest, MessageRing window, int first, int most, Instant now, PlanSet abilities)
     {
-        var end = window.FirstSince(now + -Youngest);
-        if (first >= end)
+        var before = now + -Youngest;
+        window.Collect(first, window.FirstSince(before), abilities, _suitable);
+        if (_suitable.Count == 0)
             return [];
 
         Index(digest.Streams);
         List<HeldMessage>? lacking = null;
-        for (var place = first; place < end && (lacking is null || lacking.Count < most); place++)
+        foreach (var message in _suitable)
         {
-            if (!window[place].IsFor(abilities) || Holds(digest.Streams, window[place]))
+            if (Holds(digest.Streams, message))
                 continue;
 
             // Messages may arrive late at the sender, for example on a busy machine. They are not missing, so allow for its delay.
             // This is computed only once something seems to be missing.
             if (lacking is null)
-                end = window.FirstSince(now + -Youngest + -Lag(digest.Streams, window, now, isOfSender: true));
-            if (place < end)
-                (lacking ??= []).Add(window[place]);
+                before += -Lag(digest.Streams, window, now, isOfSender: true);
+            if (message.ReceivedAt >= before || lacking?.Count == most)
+                break;
+
+            (lacking ??= []).Add(message);
         }
 
+        _suitable.Clear();
         _places.Clear();
         return lacking ?? [];
     }
