@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
@@ -85,10 +87,9 @@ internal sealed class AnswerTimeouts
 
     private TimeSpan Of(Contact contact, PeerNeighbours neighbours, bool isDoubled)
     {
-        Estimate estimate = default;
-        _estimates?.TryGetValue(contact.Id, out estimate);
+        var estimate = Read(contact);
         if (estimate.Smoothed == 0)
-            estimate = estimate with { Smoothed = FirstSmoothed(neighbours.Table.RoundTripTo(contact.Id)) };
+            estimate.Smoothed = FirstSmoothed(neighbours.Table.RoundTripTo(contact.Id));
         var silences = isDoubled ? estimate.Silences : 0;
         if (estimate.Smoothed == 0)
             return Clamp(_settings.UnknownTimeout, silences);
@@ -106,10 +107,9 @@ internal sealed class AnswerTimeouts
     /// </summary>
     public void ExpectAtBest(Contact contact, NeighbourSnapshot table)
     {
-        var supposed = FirstSmoothed(table.RoundTripTo(contact.Id));
-        _estimates ??= [];
-        if (!_estimates.TryGetValue(contact.Id, out var known) || known.Shortest == 0)
-            Set(contact.Id, known with { Shortest = supposed });
+        ref var estimate = ref Change(contact);
+        if (estimate.Shortest == 0)
+            estimate.Shortest = FirstSmoothed(table.RoundTripTo(contact.Id));
     }
 
     /// <summary>Records how long a contact took to answer.</summary>
@@ -118,38 +118,37 @@ internal sealed class AnswerTimeouts
     {
         var micros = (int)Math.Clamp(roundTrip.Ticks / TimeSpan.TicksPerMicrosecond, 1, int.MaxValue / 8);
         MarkAlive(contact);
-        _estimates ??= [];
-        NoteLateness(contact, micros, CoarseTime.Of(now));
-        if (!_estimates.TryGetValue(contact.Id, out var known) || known.Smoothed == 0)
+        ref var estimate = ref Change(contact);
+        NoteLateness(ref estimate, micros, CoarseTime.Of(now));
+        var inTable = FirstSmoothed(table.RoundTripTo(contact.Id));
+        if (estimate.Smoothed == 0)
         {
-            var supposed = FirstSmoothed(table.RoundTripTo(contact.Id));
-            Set(contact.Id, supposed == 0
-                ? known with { Smoothed = micros, Variation = Math.Max(1, micros / 4), Silences = 0 }
-                : known with { Smoothed = ((7 * supposed) + micros) / 8, Variation = Math.Max(Math.Max(1, supposed / 8), Math.Abs(supposed - micros)), Silences = 0 });
-            return supposed == 0 || IsFar(supposed, micros);
+            (estimate.Smoothed, estimate.Variation) = inTable == 0
+                ? (micros, Math.Max(1, micros / 4))
+                : (((7 * inTable) + micros) / 8, Math.Max(Math.Max(1, inTable / 8), Math.Abs(inTable - micros)));
+            return inTable == 0 || IsFar(inTable, micros);
         }
 
-        var variation = ((3 * known.Variation) + Math.Abs(known.Smoothed - micros)) / 4;
-        var smoothed = ((7 * known.Smoothed) + micros) / 8;
-        Set(contact.Id, known with { Smoothed = smoothed, Variation = Math.Max(1, variation), Silences = 0 });
-        return IsFar(FirstSmoothed(table.RoundTripTo(contact.Id)), smoothed);
+        estimate.Variation = Math.Max(1, ((3 * estimate.Variation) + Math.Abs(estimate.Smoothed - micros)) / 4);
+        estimate.Smoothed = ((7 * estimate.Smoothed) + micros) / 8;
+        return IsFar(inTable, estimate.Smoothed);
     }
 
     /// <summary>
     /// Learns from each contact how busy all of them are. In a busy network, answers of every contact take longer at the same time, and most
     /// contacts have not answered lately.
     /// </summary>
-    private void NoteLateness(Contact contact, int micros, CoarseTime now)
+    private void NoteLateness(ref Estimate estimate, int micros, CoarseTime now)
     {
-        _estimates!.TryGetValue(contact.Id, out var known);
-        var shortest = known.Shortest == 0 ? micros : Math.Min(known.Shortest, micros);
-        var lateSince = micros - shortest < LateMicros ? default : known.LateSince == default ? now : known.LateSince;
-        if (lateSince != default && now - lateSince >= LongerWayAfter)
-            (shortest, lateSince) = (micros, default);
-        if (shortest != known.Shortest || lateSince != known.LateSince)
-            Set(contact.Id, known with { Shortest = shortest, LateSince = lateSince });
+        estimate.Shortest = estimate.Shortest == 0 ? micros : Math.Min(estimate.Shortest, micros);
+        if (micros - estimate.Shortest < LateMicros)
+            estimate.LateSince = default;
+        else if (estimate.LateSince == default)
+            estimate.LateSince = now;
+        else if (now - estimate.LateSince >= LongerWayAfter)
+            (estimate.Shortest, estimate.LateSince) = (micros, default);
 
-        var late = micros - shortest;
+        var late = micros - estimate.Shortest;
         _lateness = late > _lateness ? late : _lateness + ((late - _lateness) / 16);
     }
 
@@ -157,44 +156,41 @@ internal sealed class AnswerTimeouts
     public void Loaded(Contact contact, ushort load)
     {
         MeanLoad += (load - MeanLoad) / MeanOver;
-        _estimates ??= [];
-        _estimates.TryGetValue(contact.Id, out var estimate);
-        Set(contact.Id, estimate with { Load = load, HasLoad = true });
+        ref var estimate = ref Change(contact);
+        (estimate.Load, estimate.HasLoad) = (load, true);
     }
 
     /// <summary>Records that a contact did not answer in time.</summary>
     public void TimedOut(Contact contact, Instant now)
     {
-        _estimates ??= [];
-        _estimates.TryGetValue(contact.Id, out var estimate);
-        Doubts += estimate.Silences == 0 ? 1 : 0;
-        var since = estimate.Silences == 0 ? now : estimate.SilentSince;
-        Set(contact.Id, estimate with { Silences = (byte)Math.Min(byte.MaxValue, estimate.Silences + 1), SilentSince = since });
+        ref var estimate = ref Change(contact);
+        if (estimate.Silences == 0)
+            (Doubts, estimate.SilentSince) = (Doubts + 1, now);
+
+        estimate.Silences = (byte)Math.Min(byte.MaxValue, estimate.Silences + 1);
     }
 
     /// <summary>Records that a contact is alive, because it has sent something.</summary>
     public void MarkAlive(Contact contact)
     {
-        if (_estimates is null || !_estimates.TryGetValue(contact.Id, out var estimate))
+        if (_estimates is null)
+            return;
+
+        ref var estimate = ref CollectionsMarshal.GetValueRefOrNullRef(_estimates, contact.Id);
+        if (Unsafe.IsNullRef(ref estimate))
             return;
 
         Doubts -= estimate.Silences > 0 ? 1 : 0;
-        _estimates[contact.Id] = estimate with { Silences = 0, Frames = estimate.Frames + 1 };
+        estimate.Silences = 0;
+        estimate.Frames++;
     }
 
     /// <summary>The number of frames that a contact has sent since this was first asked. While it grows, the contact is alive.</summary>
-    public uint FramesOf(Contact contact)
-    {
-        _estimates ??= [];
-        if (!_estimates.TryGetValue(contact.Id, out var estimate))
-            Set(contact.Id, estimate);
-
-        return estimate.Frames;
-    }
+    public uint FramesOf(Contact contact) => Change(contact).Frames;
 
     /// <summary>Whether a contact did not answer in time, and has sent nothing else for some time after that.</summary>
     public bool IsSilent(Contact contact, Instant now) =>
-        Doubts > 0 && _estimates!.TryGetValue(contact.Id, out var estimate) && estimate.Silences > 0 && now - estimate.SilentSince >= LongSilence;
+        Doubts > 0 && Read(contact) is { Silences: > 0 } estimate && now - estimate.SilentSince >= LongSilence;
 
     /// <summary>Returns how much a contact in the routing table is trusted.</summary>
     public Trust TrustIn(in TableEntry entry)
@@ -202,16 +198,13 @@ internal sealed class AnswerTimeouts
         if (entry.Failures >= FailuresOfTheDead)
             return Trust.Dead;
 
-        return entry.IsSuspect || (Doubts > 0 && _estimates!.TryGetValue(entry.Contact.Id, out var estimate) && estimate.Silences > 0)
-            ? Trust.Doubtful
-            : Trust.Trusted;
+        return entry.IsSuspect || (Doubts > 0 && Read(entry.Contact).Silences > 0) ? Trust.Doubtful : Trust.Trusted;
     }
 
     /// <summary>Describes a contact in the routing table as a candidate.</summary>
     public Candidate Assess(in PeerId self, in TableEntry entry)
     {
-        Estimate estimate = default;
-        _estimates?.TryGetValue(entry.Contact.Id, out estimate);
+        var estimate = Read(entry.Contact);
         var micros = estimate.Smoothed > 0 ? estimate.Smoothed : FirstSmoothed(entry.RoundTrip);
         if (micros == 0)
             micros = (int)(_settings.UnknownTimeout.Ticks / TimeSpan.TicksPerMicrosecond);
@@ -237,20 +230,24 @@ internal sealed class AnswerTimeouts
         return doubled < _settings.MinTimeout ? _settings.MinTimeout : doubled > most ? most : doubled;
     }
 
-    private void Set(in PeerId id, Estimate estimate)
+    private Estimate Read(Contact contact) => _estimates is not null && _estimates.TryGetValue(contact.Id, out var estimate) ? estimate : default;
+
+    /// <summary>Returns a contact's estimate to be changed in place. It is added if there is none.</summary>
+    private ref Estimate Change(Contact contact)
     {
         // A peer normally has a few hundred contacts. After thousands, start measuring again to limit memory.
-        if (_estimates!.Count >= MaxContacts && !_estimates.ContainsKey(id))
+        _estimates ??= [];
+        if (_estimates.Count >= MaxContacts && !_estimates.ContainsKey(contact.Id))
         {
             _estimates.Clear();
-            Doubts = estimate.Silences > 0 ? 1 : 0;
+            Doubts = 0;
         }
 
-        _estimates[id] = estimate;
+        return ref CollectionsMarshal.GetValueRefOrAddDefault(_estimates, contact.Id, out _);
     }
 
     /// <summary>Round trips and their variation are in microseconds, and 0 if nothing was measured.</summary>
-    private readonly record struct Estimate(
+    private record struct Estimate(
         int Smoothed, int Variation, int Shortest, CoarseTime LateSince, uint Frames, Instant SilentSince, byte Silences, bool HasLoad, ushort Load);
 }
 
