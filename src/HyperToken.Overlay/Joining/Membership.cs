@@ -185,7 +185,7 @@ internal sealed class Membership
         }
     }
 
-    private bool IsAlone(PeerNeighbours neighbours) => _bootstrapPeers.Count > 0 && neighbours.Table.Count == 0;
+    private bool IsAlone(PeerNeighbours neighbours) => neighbours.Table.Count == 0 && _bootstrapPeers.Count > 0;
 
     /// <summary>
     /// Pings bootstrap peers that are not in the table. This never stops, because they reconnect the halves of a network after

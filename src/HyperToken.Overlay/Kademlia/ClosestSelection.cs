@@ -10,7 +10,7 @@ namespace HyperToken.Overlay.Kademlia;
 /// <param name="butNot">A contact to leave out in any case.</param>
 internal readonly ref struct ClosestSelection(in PeerId target, Span<Contact> result, bool skipSuspects, Contact? butNot = null)
 {
-    private const ulong LeftOut = ulong.MaxValue;
+    private const long LeftOut = long.MaxValue;
 
     private readonly PeerId _target = target;
     private readonly Span<Contact> _result = result;
@@ -39,54 +39,58 @@ internal readonly ref struct ClosestSelection(in PeerId target, Span<Contact> re
         return count;
     }
 
-    /// <summary>Counts the keys below a key, and those that equal it.</summary>
-    private static (int Below, int Equal) Rank(ulong key, ReadOnlySpan<ulong> keys)
+    /// <summary>Counts for several keys at once how many of all keys are below them, and how many are equal.</summary>
+    private static (Vector<long> Below, Vector<long> Equal) Rank(Vector<long> some, ReadOnlySpan<long> keys)
     {
-        var (wanted, below, equal) = (new Vector<ulong>(key), Vector<ulong>.Zero, Vector<ulong>.Zero);
-        for (var i = 0; i < keys.Length; i += Vector<ulong>.Count)
+        var (below, equal) = (Vector<long>.Zero, Vector<long>.Zero);
+        foreach (var key in keys)
         {
             // A comparison that holds gives -1.
-            var some = new Vector<ulong>(keys[i..]);
-            below -= Vector.LessThan(some, wanted);
-            equal -= Vector.Equals(some, wanted);
+            below -= Vector.LessThan(new Vector<long>(key), some);
+            equal -= Vector.Equals(new Vector<long>(key), some);
         }
 
-        return ((int)Vector.Sum(below), (int)Vector.Sum(equal));
+        return (below, equal);
     }
+
+    /// <summary>Allocates the keys. The JIT would optimise the sorting loops less if they were in the same method.</summary>
+    private int Sort(ReadOnlySpan<TableEntry> entries, Span<Contact> places) =>
+        entries.IsEmpty ? 0 : Sort(entries, stackalloc long[entries.Length + Vector<long>.Count], places);
 
     /// <summary>
     /// Puts each contact straight into its place, by counting the closer ones. For twenty contacts that is faster than a sort that branches
     /// on each comparison.
     /// </summary>
     /// <returns>The number of places filled.</returns>
-    private int Sort(ReadOnlySpan<TableEntry> entries, Span<Contact> places)
+    private int Sort(ReadOnlySpan<TableEntry> entries, Span<long> keys, Span<Contact> places)
     {
-        // The first 63 bits of the distances decide nearly every comparison.
-        Span<ulong> keys = stackalloc ulong[(entries.Length + Vector<ulong>.Count - 1) / Vector<ulong>.Count * Vector<ulong>.Count];
-        keys.Fill(LeftOut);
+        // The first 62 bits of the distances decide nearly every comparison.
         for (var i = 0; i < entries.Length; i++)
-        {
-            if (!(skipSuspects && entries[i].IsSuspect) && (butNot is null || !entries[i].IsOf(butNot.Id)))
-                keys[i] = (entries[i].Contact.Id.Prefix ^ _target.Prefix) >> 1;
-        }
+            keys[i] = IsLeftOut(entries[i]) ? LeftOut : (long)((entries[i].Contact.Id.Prefix ^ _target.Prefix) >> 2);
 
         var filled = 0;
-        for (var i = 0; i < entries.Length; i++)
+        for (var first = 0; first < entries.Length; first += Vector<long>.Count)
         {
-            if (keys[i] == LeftOut)
-                continue;
-
-            var (place, equal) = Rank(keys[i], keys);
-            for (var other = 0; equal > 1 && other < entries.Length; other++)
-                place += keys[other] == keys[i] && _target.CompareDistance(entries[other].Contact.Id, entries[i].Contact.Id) < 0 ? 1 : 0;
-
-            if (place < places.Length)
+            var (below, equal) = Rank(new Vector<long>(keys[first..]), keys[..entries.Length]);
+            for (var i = first; i < Math.Min(first + Vector<long>.Count, entries.Length); i++)
             {
-                places[place] = entries[i].Contact;
-                filled++;
+                var place = (int)below[i - first];
+                if (place >= places.Length || keys[i] == LeftOut)
+                    continue;
+
+                for (var other = 0; equal[i - first] > 1 && other < entries.Length; other++)
+                    place += keys[other] == keys[i] && _target.CompareDistance(entries[other].Contact.Id, entries[i].Contact.Id) < 0 ? 1 : 0;
+
+                if (place < places.Length)
+                {
+                    places[place] = entries[i].Contact;
+                    filled++;
+                }
             }
         }
 
         return filled;
     }
+
+    private bool IsLeftOut(in TableEntry entry) => (skipSuspects && entry.IsSuspect) || (butNot is not null && entry.IsOf(butNot.Id));
 }

@@ -46,6 +46,9 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
     /// <summary>Whether live contacts were refused because of their network. Then even the nearest buckets may lack peers.</summary>
     internal bool IsPartial { get; private init; }
 
+    /// <summary>The height below which the buckets contain the owner's nearest neighbours, all of which it knows.</summary>
+    internal int NearHeight => field > 0 ? field : field = FindNearHeight();
+
     /// <summary>The lowest bucket that may have contacts, or 256 if the table is empty.</summary>
     public int LowestBucket => PeerId.Bits - _byDepth.Length;
 
@@ -131,17 +134,18 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
 
     /// <summary>Returns the next snapshot of a table. It shares the unchanged buckets with this one.</summary>
     /// <param name="buckets">The table's buckets by depth. Null stands for one that has never changed.</param>
+    /// <param name="changed">The depths outside of which no bucket has changed.</param>
     /// <param name="count">The number of contacts in the table.</param>
     /// <param name="isPartial">See <see cref="IsPartial"/>.</param>
-    internal NeighbourSnapshot With(ReadOnlySpan<KBucket?> buckets, int count, bool isPartial)
+    internal NeighbourSnapshot With(ReadOnlySpan<KBucket?> buckets, Range changed, int count, bool isPartial)
     {
         var views = new TableEntry[]?[Math.Max(_byDepth.Length, buckets.Length)];
         _byDepth.CopyTo(views, 0);
         views.AsSpan(_byDepth.Length).Fill([]);
-        for (var depth = 0; depth < buckets.Length; depth++)
+        for (var depth = changed.Start.Value; depth < changed.End.Value; depth++)
         {
-            if (buckets[depth] is { HasChanged: true } changed)
-                views[depth] = changed.View();
+            if (buckets[depth] is { HasChanged: true } bucket)
+                views[depth] = bucket.View();
         }
 
         return new NeighbourSnapshot(Self, K, views, count, _source) { IsPartial = isPartial };
@@ -161,6 +165,19 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
 
     /// <summary>Returns the bucket for an id.</summary>
     internal ReadOnlySpan<TableEntry> BucketOf(in PeerId id) => View(Self.DistanceTo(id).LeadingZeros);
+
+    private int FindNearHeight()
+    {
+        var known = 0;
+        for (var bucket = LowestBucket; bucket < PeerId.Bits; bucket++)
+        {
+            known += SizeAt(PeerId.Bits - 1 - bucket);
+            if (known > K)
+                return bucket;
+        }
+
+        return PeerId.Bits;
+    }
 }
 
 /// <summary>

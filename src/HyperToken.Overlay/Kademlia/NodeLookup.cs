@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Runtime.InteropServices;
 using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Overlay.Kademlia;
@@ -22,7 +21,7 @@ public sealed class NodeLookup
     private readonly int _width;
     private readonly int _alpha;
     private readonly int _paths;
-    private readonly List<LookupCandidate> _candidates;
+    private readonly CandidateList _candidates;
     private readonly int _maxCandidates;
     private int _inFlight;
     private int _repeated;
@@ -47,11 +46,10 @@ public sealed class NodeLookup
         ArgumentNullException.ThrowIfNull(settings);
         ArgumentNullException.ThrowIfNull(seeds);
         _self = self;
-        Target = target;
         _width = width;
         _alpha = alpha;
         _settings = settings;
-        _candidates = new List<LookupCandidate>(seeds.Count + (2 * settings.WantedFor(width)));
+        _candidates = new CandidateList(target, capacity: seeds.Count + (2 * settings.WantedFor(width)));
         _maxCandidates = width < settings.K ? settings.NarrowCandidates : settings.MaxCandidates;
         _paths = width < settings.K ? settings.NarrowPaths : settings.Paths;
         foreach (var seed in seeds)
@@ -61,7 +59,7 @@ public sealed class NodeLookup
     }
 
     /// <summary>The id to search for.</summary>
-    public PeerId Target { get; }
+    public PeerId Target => _candidates.Target;
 
     /// <summary>
     /// The pace of a lookup that somebody waits for. Without it, the lookup never has more than α queries in flight, repeats none, and
@@ -79,8 +77,7 @@ public sealed class NodeLookup
     public bool IsComplete => (IsSpent && _inFlight == 0) || FirstOpen(static _ => true) < 0 || (Pace is { NeedsEverybody: false } && HasEnoughAnswers());
 
     /// <summary>The silent contacts without which a lookup is complete if it does not need everybody.</summary>
-    internal IEnumerable<Contact> Spared =>
-        Pace is { NeedsEverybody: false } ? _candidates.Where(candidate => candidate.State == CandidateState.Late).Select(candidate => candidate.Contact) : [];
+    internal IEnumerable<Contact> Spared => Pace is { NeedsEverybody: false } ? _candidates.ContactsIn(CandidateState.Late) : [];
 
     /// <summary>The earliest time-out of a query, at which <see cref="Advance(Instant, ICollection{Contact})"/> has to be called.</summary>
     public Instant NextDeadline => _deadline ??= EarliestTimeOut();
@@ -107,8 +104,8 @@ public sealed class NodeLookup
         if (index < 0 || _inFlight >= LimitFor(_candidates[index].Contact))
             return false;
 
-        var candidate = _candidates[index];
-        _candidates[index] = candidate with { State = CandidateState.InFlight, AskedAt = now };
+        ref var candidate = ref _candidates[index];
+        (candidate.State, candidate.AskedAt) = (CandidateState.InFlight, now);
         _inFlight++;
         _deadline = null;
         Queries++;
@@ -124,7 +121,7 @@ public sealed class NodeLookup
     public TimeSpan? Answered(in PeerId from, IReadOnlyList<Contact> contacts, Instant now)
     {
         ArgumentNullException.ThrowIfNull(contacts);
-        var index = IndexOf(from);
+        var index = _candidates.IndexOf(from);
         if (index < 0 || _candidates[index].State is not (CandidateState.InFlight or CandidateState.Late))
             return null;
 
@@ -141,7 +138,7 @@ public sealed class NodeLookup
         if (_paths > 1)
             FollowPath(from, contacts, Math.Min(contacts.Count, wanted));
 
-        _isClose = closest == ClosestLive();
+        _isClose = ReferenceEquals(closest, ClosestLive());
         return time;
     }
 
@@ -149,7 +146,7 @@ public sealed class NodeLookup
     /// <returns>Whether the contact had been queried.</returns>
     public bool Failed(in PeerId id)
     {
-        var index = IndexOf(id);
+        var index = _candidates.IndexOf(id);
         if (index < 0 || _candidates[index].State is not (CandidateState.InFlight or CandidateState.Late))
             return false;
 
@@ -175,11 +172,11 @@ public sealed class NodeLookup
     {
         for (var i = 0; i < _candidates.Count; i++)
         {
-            var candidate = _candidates[i];
+            ref var candidate = ref _candidates[i];
             if (candidate.State == CandidateState.InFlight && TimeOutOf(candidate) <= now)
             {
                 Move(i, CandidateState.Late);
-                candidate = _candidates[i] = _candidates[i] with { LateSince = now };
+                candidate.LateSince = now;
                 if (Pace is not null && !IsSpent)
                 {
                     _repeated++;
@@ -202,7 +199,7 @@ public sealed class NodeLookup
     {
         var closest = new List<Contact>(_width);
         var rounds = 0;
-        foreach (var candidate in _candidates)
+        foreach (ref readonly var candidate in _candidates.All)
         {
             if (candidate.State != CandidateState.Answered || closest.Count == _width)
                 continue;
@@ -234,7 +231,8 @@ public sealed class NodeLookup
 
         for (var i = 0; i < _candidates.Count && _paths > 1; i++)
         {
-            if (_candidates[i] is { IsOnPath: true, State: not (CandidateState.Answered or CandidateState.Failed) } next && wanted(next.State))
+            ref readonly var next = ref _candidates[i];
+            if (next is { IsOnPath: true, State: not (CandidateState.Answered or CandidateState.Failed) } && wanted(next.State))
                 return i;
         }
 
@@ -261,38 +259,36 @@ public sealed class NodeLookup
     private void BeginPaths()
     {
         for (var path = 0; path < _paths && _paths > 1 && path < _candidates.Count; path++)
-            PutOnPath(path * Math.Max(1, _candidates.Count / _paths));
+            _candidates[path * Math.Max(1, _candidates.Count / _paths)].IsOnPath = true;
     }
 
     /// <summary>Continues a path with the closest contact in an answer, if it is closer than the one that answered.</summary>
     private void FollowPath(in PeerId from, IReadOnlyList<Contact> contacts, int count)
     {
-        var closest = from;
+        var (target, closest) = (Target, from);
         for (var i = 0; i < count; i++)
         {
-            if (Target.CompareDistance(contacts[i].Id, closest) < 0)
+            if (target.CompareDistance(contacts[i].Id, closest) < 0)
                 closest = contacts[i].Id;
         }
 
-        if (IndexOf(closest) is >= 0 and var index)
-            PutOnPath(index);
+        if (_candidates.IndexOf(closest) is >= 0 and var index)
+            _candidates[index].IsOnPath = true;
     }
-
-    private void PutOnPath(int index) => _candidates[index] = _candidates[index] with { IsOnPath = true };
 
     private void Move(int index, CandidateState state)
     {
         if (_candidates[index].State == CandidateState.InFlight)
             _inFlight--;
 
-        _candidates[index] = _candidates[index] with { State = state };
+        _candidates[index].State = state;
         _deadline = null;
     }
 
     private Instant EarliestTimeOut()
     {
         var earliest = Instant.Never;
-        foreach (ref readonly var candidate in CollectionsMarshal.AsSpan(_candidates))
+        foreach (ref readonly var candidate in _candidates.All)
         {
             if (candidate.State is CandidateState.InFlight or CandidateState.Late)
                 earliest = Instant.Min(earliest, TimeOutOf(candidate));
@@ -329,76 +325,24 @@ public sealed class NodeLookup
     private int LimitFor(Contact contact) =>
         Pace is not null && (_isClose || Target.DistanceTo(contact.Id).Prefix < Pace.Radius) ? Math.Max(_alpha, _settings.K) : _alpha;
 
-    private PeerId? ClosestLive()
+    private Contact? ClosestLive()
     {
-        foreach (ref readonly var candidate in CollectionsMarshal.AsSpan(_candidates))
+        foreach (ref readonly var candidate in _candidates.All)
         {
             if (candidate.State != CandidateState.Failed)
-                return candidate.Contact.Id;
+                return candidate.Contact;
         }
 
         return null;
     }
 
     /// <summary>
-    /// Inserts a contact by distance unless it is known. At the limit, the farthest contact that was not queried makes room.
-    /// Queried contacts are kept and do not count towards the limit: the query limit bounds them already. Dropping them could
+    /// Remembers a contact. Queried contacts do not count towards the limit: the query limit bounds them already. Dropping them could
     /// query a contact twice, or lose answers hidden behind a wall of dead contacts.
     /// </summary>
     private void Hear(Contact contact, int depth)
     {
-        if (contact.Id == _self || contact.Mode == ContactMode.Leaf)
-            return;
-
-        var position = PlaceOf(contact.Id);
-        if (position >= 0)
-            return;
-
-        position = ~position;
-        if (_candidates.Count - (Queries - _repeated) >= _maxCandidates && !ForgetFarthest(position))
-            return;
-
-        _candidates.Insert(position, new LookupCandidate(contact, contact.Id.Prefix ^ Target.Prefix, CandidateState.Heard, (byte)depth));
-    }
-
-    /// <summary>Drops the farthest unqueried contact at or after a position.</summary>
-    private bool ForgetFarthest(int position)
-    {
-        for (var i = _candidates.Count - 1; i >= position; i--)
-        {
-            if (_candidates[i].State != CandidateState.Heard)
-                continue;
-
-            _candidates.RemoveAt(i);
-            return true;
-        }
-
-        return false;
-    }
-
-    private int IndexOf(in PeerId id) => Math.Max(-1, PlaceOf(id));
-
-    /// <summary>
-    /// Returns a contact's index, or the complement of the index at which to insert it. Candidates are sorted by distance, and
-    /// no two contacts are equally far from the target.
-    /// </summary>
-    private int PlaceOf(in PeerId id)
-    {
-        var candidates = CollectionsMarshal.AsSpan(_candidates);
-        var (first, last, distance) = (0, candidates.Length, id.Prefix ^ Target.Prefix);
-        while (first < last)
-        {
-            var middle = (first + last) >>> 1;
-            var known = candidates[middle].Distance;
-            var order = distance == known ? Target.CompareDistance(id, candidates[middle].Contact.Id) : distance.CompareTo(known);
-            if (order == 0)
-                return middle;
-            if (order > 0)
-                first = middle + 1;
-            else
-                last = middle;
-        }
-
-        return ~first;
+        if (contact.Id != _self && contact.Mode != ContactMode.Leaf)
+            _candidates.Add(contact, (byte)depth, limit: _maxCandidates + Queries - _repeated);
     }
 }

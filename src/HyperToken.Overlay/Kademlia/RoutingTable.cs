@@ -17,6 +17,9 @@ public sealed class RoutingTable : IBucketsByDepth
     private readonly NetworkLimits _limits;
     private bool _isPartial;
 
+    // The depths between which buckets have changed since the last snapshot. It is mostly one, and the next snapshot reads no others.
+    private (int First, int Last)? _changed;
+
     /// <summary>Creates an empty table.</summary>
     /// <param name="self">The id of the peer that owns the table. It never enters the table itself.</param>
     /// <param name="settings">The size of a bucket, and further limits.</param>
@@ -62,7 +65,7 @@ public sealed class RoutingTable : IBucketsByDepth
     public DormantList Dormant => _dormant;
 
     /// <summary>Whether <see cref="Snapshot"/> would differ from the last one.</summary>
-    public bool HasChanged { get; private set; }
+    public bool HasChanged => _changed is not null;
 
     /// <summary>Whether a bucket has a contact with this id.</summary>
     public bool Contains(in PeerId id) => Existing(DepthOf(id)) is { } bucket ? bucket.Contains(id) : _snapshot.Contains(id);
@@ -94,7 +97,7 @@ public sealed class RoutingTable : IBucketsByDepth
         if (outcome == SeenOutcome.Added)
             Count++;
 
-        HasChanged |= bucket.HasChanged;
+        NoteChange(bucket, contact.Id);
         return outcome;
     }
 
@@ -108,7 +111,7 @@ public sealed class RoutingTable : IBucketsByDepth
             return default;
 
         var outcome = bucket.Failed(Self, id, refused, _settings.MaxFailures, now);
-        HasChanged |= bucket.HasChanged;
+        NoteChange(bucket, id);
         if (outcome.Evicted is not null)
         {
             _dormant.Add(outcome.Evicted);
@@ -128,7 +131,7 @@ public sealed class RoutingTable : IBucketsByDepth
         if (Thawed(id) is not { } bucket || !bucket.Suspect(id))
             return false;
 
-        HasChanged = true;
+        NoteChange(bucket, id);
         return true;
     }
 
@@ -139,7 +142,7 @@ public sealed class RoutingTable : IBucketsByDepth
             return;
 
         bucket.Measured(id, roundTrip);
-        HasChanged |= bucket.HasChanged;
+        NoteChange(bucket, id);
     }
 
     /// <summary>Returns the least recently seen contact of a bucket, or null if the bucket is empty.</summary>
@@ -193,11 +196,20 @@ public sealed class RoutingTable : IBucketsByDepth
     /// <summary>Returns an immutable copy of the table. It shares unchanged buckets with earlier snapshots.</summary>
     public NeighbourSnapshot Snapshot()
     {
-        if (!HasChanged)
+        if (_changed is not var (first, last))
             return _snapshot;
 
-        HasChanged = false;
-        return _snapshot = _snapshot.With(_buckets, Count, _isPartial);
+        _changed = null;
+        return _snapshot = _snapshot.With(_buckets, first..(last + 1), Count, _isPartial);
+    }
+
+    private void NoteChange(KBucket bucket, in PeerId id)
+    {
+        if (!bucket.HasChanged)
+            return;
+
+        var depth = DepthOf(id);
+        _changed = _changed is var (first, last) ? (Math.Min(first, depth), Math.Max(last, depth)) : (depth, depth);
     }
 
     private KBucket BucketFor(int index)

@@ -23,7 +23,7 @@ internal interface IPeerFeature
     {
     }
 
-    /// <summary>Handles news from another component. A new routing table comes with the next turn, without a signal.</summary>
+    /// <summary>Handles news from another component. <see cref="PeerComponent.ConcernsFeatures"/> leaves out the most frequent.</summary>
     void OnSignal(PeerSignal signal, Turn turn)
     {
     }

@@ -64,6 +64,14 @@ public sealed partial class PeerComponent
         return feature;
     }
 
+    /// <summary>Joining raises these signals by the hundred. Most features have no use for them, and keep their deadlines.</summary>
+    private bool ConcernsFeatures(PeerSignal signal) => signal switch
+    {
+        SnapshotPublished or TableSettled or LookupCompleted { Purpose: LookupPurpose.Maintenance } => false,
+        ContactAdded or LinkOpened => _claims is not null,
+        _ => true,
+    };
+
     private void SignalFeatures(PeerSignal signal, Turn turn)
     {
         _featuresDue = null;

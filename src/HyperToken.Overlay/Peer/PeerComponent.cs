@@ -152,7 +152,7 @@ public sealed partial class PeerComponent
         var turn = QuietTurn(now, output);
         UpdateView(signal, turn);
         _membership.Handle(signal, turn);
-        if (signal is not SnapshotPublished)
+        if (ConcernsFeatures(signal))
             SignalFeatures(signal, turn);
     }
 

@@ -1,6 +1,7 @@
 using FsCheck.Xunit;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
+using HyperToken.Overlay.Tests.Broadcast.Tree;
 using HyperToken.Overlay.Tests.Support;
 
 namespace HyperToken.Overlay.Tests.Kademlia;
@@ -56,6 +57,21 @@ public sealed class NeighbourSnapshotTests
         Assert.False(empty.Trusts(Ids.Of(0)));
         Assert.Equal(0, empty.Count);
         Assert.Equal(PeerId.Bits, empty.LowestBucket);
+    }
+
+    [Fact]
+    public void The_near_buckets_should_hold_no_more_than_the_k_closest()
+    {
+        var table = Tables.Snapshot(
+            TreeTables.Self, [.. TreeTables.InBucket(240, 8), .. TreeTables.InBucket(244, 12), .. TreeTables.InBucket(245, 1), .. TreeTables.InBucket(255, 9)]);
+        Assert.Equal(245, table.NearHeight);
+    }
+
+    [Fact]
+    public void All_buckets_should_be_near_in_a_small_network_and_in_an_empty_one()
+    {
+        Assert.Equal(PeerId.Bits, Tables.Snapshot(TreeTables.Self, TreeTables.InBucket(255, 20)).NearHeight);
+        Assert.Equal(PeerId.Bits, Tables.Snapshot(TreeTables.Self).NearHeight);
     }
 
     [Fact]

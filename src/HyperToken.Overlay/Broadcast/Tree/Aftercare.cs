@@ -1,6 +1,3 @@
-using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Kademlia;
-
 namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
@@ -31,19 +28,5 @@ internal sealed class Aftercare
 
         _next = now + Pace;
         return true;
-    }
-
-    /// <summary>Returns the height below which the buckets contain the peer's nearest neighbours, all of which it knows.</summary>
-    public static int HeightIn(NeighbourSnapshot table)
-    {
-        var known = 0;
-        for (var bucket = table.LowestBucket; bucket < PeerId.Bits; bucket++)
-        {
-            known += table.SizeAt(PeerId.Bits - 1 - bucket);
-            if (known > table.K)
-                return bucket;
-        }
-
-        return PeerId.Bits;
     }
 }

@@ -96,7 +96,7 @@ internal sealed class RegionChecks
 
     /// <summary>Estimates the number of peers in a region. Checks in proportion to it cost the same in networks of any size.</summary>
     private static double PeersIn(RegionTask task, PeerNeighbours neighbours) =>
-        Math.ScaleB(neighbours.Table.K, task.Height - Aftercare.HeightIn(neighbours.Table));
+        Math.ScaleB(neighbours.Table.K, task.Height - neighbours.Table.NearHeight);
 
     private bool TryAsk(RegionCheck check, Turn turn)
     {

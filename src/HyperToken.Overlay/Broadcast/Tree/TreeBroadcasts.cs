@@ -145,7 +145,7 @@ internal sealed partial class TreeBroadcasts
             return;
 
         var header = new HopHeader(held.Id, BroadcastPlan.Tree, MaxHops / 2, 1);
-        Serve(held, header, 0, Aftercare.HeightIn(turn.Neighbours.Table), ServeMode.Aftercare, turn);
+        Serve(held, header, 0, turn.Neighbours.Table.NearHeight, ServeMode.Aftercare, turn);
     }
 
     /// <summary>Records that a contact is alive, because it has sent something.</summary>
