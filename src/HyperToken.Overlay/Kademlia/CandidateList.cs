@@ -58,7 +58,7 @@ internal sealed class CandidateList(PeerId target, int capacity)
         var candidates = All;
         var (distance, place) = (DistanceOf(id), 0);
 
-        // This binary search computes where others branch: with random ids the processor would guess half of the branches wrong.
+        // A branch-free binary search: with random ids the processor would predict half of the branches wrongly.
         for (var left = candidates.Length; left > 0; left /= 2)
         {
             var isCloser = candidates[place + (left / 2)].Distance < distance ? 1 : 0;

@@ -47,6 +47,7 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
     internal bool IsPartial { get; private init; }
 
     /// <summary>The height below which the buckets contain the owner's nearest neighbours, all of which it knows.</summary>
+    /// <remarks>Every acknowledgement reads it, so it is cached. Threads that compute it at the same time write the same value.</remarks>
     internal int NearHeight => field > 0 ? field : field = FindNearHeight();
 
     /// <summary>The lowest bucket that may have contacts, or 256 if the table is empty.</summary>

@@ -17,7 +17,7 @@ public sealed class RoutingTable : IBucketsByDepth
     private readonly NetworkLimits _limits;
     private bool _isPartial;
 
-    // The depths between which buckets have changed since the last snapshot. It is mostly one, and the next snapshot reads no others.
+    // The depths between which buckets have changed since the last snapshot. Usually only one has, and the next snapshot skips the others.
     private (int First, int Last)? _changed;
 
     /// <summary>Creates an empty table.</summary>

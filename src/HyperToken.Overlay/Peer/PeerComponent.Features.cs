@@ -6,7 +6,10 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Peer;
 
-/// <content>The peer's features. A new one needs a property like <see cref="Claims"/>, and a line in <see cref="FeatureOf"/>.</content>
+/// <content>
+/// The peer's features. A new one needs a property like <see cref="Claims"/>, a line in <see cref="FeatureOf"/>, and one in
+/// <see cref="ConcernsFeatures"/> if it wants a signal that is left out there.
+/// </content>
 public sealed partial class PeerComponent
 {
     private readonly BroadcastRouter _broadcasts;
@@ -64,7 +67,10 @@ public sealed partial class PeerComponent
         return feature;
     }
 
-    /// <summary>Joining raises these signals by the hundred. Most features have no use for them, and keep their deadlines.</summary>
+    /// <summary>
+    /// Leaves out the signals that joining raises by the hundred, so that the features' deadlines need not be computed again. Only claims
+    /// want to hear of new contacts and links.
+    /// </summary>
     private bool ConcernsFeatures(PeerSignal signal) => signal switch
     {
         SnapshotPublished or TableSettled or LookupCompleted { Purpose: LookupPurpose.Maintenance } => false,

@@ -88,7 +88,7 @@ internal sealed class MessageRing
     }
 
     /// <summary>Collects the messages between two positions that a contact with these abilities gets.</summary>
-    /// <remarks>They lie all over the memory. In this short loop the processor waits for many at once, and later loops find them in its cache.</remarks>
+    /// <remarks>They are scattered over the heap. This short loop overlaps the cache misses, which a longer one would take one by one.</remarks>
     public void Collect(int first, int end, PlanSet abilities, List<HeldMessage> messages)
     {
         for (var place = first; place < end; place++)

@@ -78,7 +78,7 @@ internal sealed class SenderLack
             // This is computed only once something seems to be missing.
             if (lacking is null)
                 before += -Lag(digest.Streams, window, now, isOfSender: true);
-            if (message.ReceivedAt >= before || lacking?.Count == most)
+            if (message.ReceivedAt >= before || lacking?.Count >= most)
                 break;
 
             (lacking ??= []).Add(message);
