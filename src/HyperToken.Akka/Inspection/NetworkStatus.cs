@@ -105,8 +105,7 @@ public sealed class NetworkStatus
     {
         var report = await _peer.InspectAsync().ConfigureAwait(false);
         var question = StatusQuestion.To((ulong)Random.Shared.NextInt64(), report.EstimatedPeers);
-        var answers = new ConcurrentDictionary<PeerId, NodeStatus>();
-        var nodes = new ConcurrentQueue<NodeView>();
+        var answers = new ConcurrentDictionary<PeerId, (NodeStatus Status, NodeView View)>();
 
         // It is not disposed, because late answers still release it.
         var arrived = new SemaphoreSlim(0);
@@ -116,11 +115,14 @@ public sealed class NetworkStatus
         {
             var reach = await _peer.BroadcastAcknowledgedAsync(StatusQuestion.MessageType, question.ToPayload(), _peer.ReachLimit(CountLimit)).ConfigureAwait(false);
             var counted = Stopwatch.GetTimestamp();
-            while (nodes.Count < reach.Reached && Stopwatch.GetElapsedTime(counted) < AnswerLimit)
+            while (answers.Count < reach.Reached && Stopwatch.GetElapsedTime(counted) < AnswerLimit)
                 await arrived.WaitAsync(AnswerLimit - Stopwatch.GetElapsedTime(counted) is { Ticks: > 0 } rest ? rest : TimeSpan.Zero).ConfigureAwait(false);
 
+            // Answers may still arrive. The list and the missing peers must come from the same ones.
+            var inTime = answers.ToArray();
+            var nodes = inTime.Select(answer => answer.Value.View);
             var isSample = question.Share < 1;
-            var (missing, left) = isSample ? ([], []) : FindMissing(answers, report);
+            var (missing, left) = isSample ? ([], []) : FindMissing(inTime.ToDictionary(answer => answer.Key, answer => answer.Value.Status), report);
             var whyAlone = reach.Reached == 0 ? _peer.WhyAlone ?? _peer.Obstacle : null;
             var self = NodeView.Of(_peer.Id, await DescribeAsync().ConfigureAwait(false), answerMs: 0);
             return new NetworkView(
@@ -139,15 +141,16 @@ public sealed class NetworkStatus
         void Add(StatusActor.Answer answer)
         {
             // Anybody may answer, also those who were not asked. Twice as many as expected is more than chance can bring.
-            if (answers.Count >= 2 * MaxAnswers || !answers.TryAdd(answer.From, answer.Status))
+            if (answers.Count >= 2 * MaxAnswers)
                 return;
 
-            nodes.Enqueue(NodeView.Of(answer.From, answer.Status, Stopwatch.GetElapsedTime(began).TotalMilliseconds));
-            arrived.Release();
+            var view = NodeView.Of(answer.From, answer.Status, Stopwatch.GetElapsedTime(began).TotalMilliseconds);
+            if (answers.TryAdd(answer.From, (answer.Status, view)))
+                arrived.Release();
         }
     }
 
-    private (MissingNode[] Missing, MissingNode[] Left) FindMissing(ConcurrentDictionary<PeerId, NodeStatus> answers, PeerReport report)
+    private (MissingNode[] Missing, MissingNode[] Left) FindMissing(Dictionary<PeerId, NodeStatus> answers, PeerReport report)
     {
         lock (_missingLock)
         {

@@ -58,6 +58,34 @@ public sealed class NetworkStatusTests : LiveTestKit
     }
 
     [Fact]
+    public async Task A_peer_that_answers_at_the_last_moment_should_be_either_listed_or_missing()
+    {
+        var peers = await StartNetworkAsync(2);
+        var statuses = await Task.WhenAll(peers.Select((peer, i) => StartPatientAsync(peer, $"node-{i}")));
+        var network = await statuses[0].AskAsync();
+
+        // A peer counts its clients when it describes itself. The asker does that when it has stopped waiting, and only then may the other answer.
+        var mayAnswer = new TaskCompletionSource();
+        statuses[0].AnswerLimit = TimeSpan.Zero;
+        peers[1].CountClients = () => mayAnswer.Task.Wait(Patience) ? 0 : -1;
+        peers[0].CountClients = () =>
+        {
+            var before = Delivered();
+            mayAnswer.SetResult();
+            Assert.True(SpinWait.SpinUntil(() => Delivered() > before, Patience));
+            return 0;
+        };
+
+        // Callers within a second share an answer.
+        var first = network;
+        await AwaitConditionAsync(async () => !ReferenceEquals(first, network = await statuses[0].AskAsync()), Patience);
+
+        Assert.Single(network.Nodes.Select(node => node.Name).Concat(network.Missing.Select(node => node.Name)), "node-1");
+
+        long Delivered() => peers[0].InspectAsync().Result.Counters.Delivered;
+    }
+
+    [Fact]
     public async Task The_application_should_hear_neither_questions_nor_answers()
     {
         var peers = await StartNetworkAsync(2);
