@@ -23,6 +23,8 @@ internal sealed class CursorTable(Statements sql, Action<string> onDamage)
 
     private const string OfKey = "WHERE topic = ?1 AND name = ?2";
 
+    public bool IsFull() => sql["SELECT count(*) FROM cursors"].Scalar() >= MaxCursors;
+
     /// <inheritdoc cref="ILogStore.ReadCursor"/>
     public byte[]? Read(SubscriptionKey key)
     {
@@ -42,7 +44,7 @@ internal sealed class CursorTable(Statements sql, Action<string> onDamage)
         if (Run($"UPDATE cursors SET saved_at = ?3, checksum = ?4, cursor = ?5 {OfKey}") > 0)
             return false;
 
-        var isFull = sql["SELECT count(*) FROM cursors"].Scalar() >= MaxCursors;
+        var isFull = IsFull();
         if (isFull)
             sql["DELETE FROM cursors WHERE rowid = (SELECT rowid FROM cursors ORDER BY saved_at LIMIT 1)"].Run();
 

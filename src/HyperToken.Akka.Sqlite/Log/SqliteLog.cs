@@ -13,15 +13,26 @@ internal sealed class SqliteLog : ILogStore
     private const int PageBytes = 8 << 10;
     private const long MaxWalBytes = 8 << 20;
 
+    /// <summary>The tables that came after the first version of format 1. Earlier versions ignore them.</summary>
+    private const string AddedSchema = EndTable.Schema + MemberCursorTable.Schema + FactTable.Schema;
+
     private readonly string _path;
     private readonly Action<string> _warn;
     private readonly Statements _sql;
     private readonly EntryTable _entries;
     private readonly HeadTable _heads;
     private readonly CursorTable _cursors;
+    private readonly EndTable _ends;
+    private readonly MemberCursorTable _memberCursors;
+    private readonly FactTable _facts;
     private readonly Retention _retention;
     private WriterLock? _lock;
     private long _pageBytes;
+    private bool _isNew;
+
+    /// <summary>False while a file of an earlier version lacks the tables that were added since. The first commit creates them.</summary>
+    private bool _hasAddedTables;
+    private bool _hasCommitted;
 
     /// <summary>Opens a file, which is created if it does not exist.</summary>
     /// <param name="settings">The path and the limits.</param>
@@ -33,6 +44,8 @@ internal sealed class SqliteLog : ILogStore
         Connection = Connections.To(_path);
         _sql = new Statements(Connection);
         (_entries, _heads, _cursors) = (new EntryTable(_sql, OnDamage), new HeadTable(_sql, OnDamage), new CursorTable(_sql, OnDamage));
+        (_ends, _facts) = (new EndTable(_sql, OnDamage), new FactTable(_sql, OnDamage));
+        _memberCursors = new MemberCursorTable(_sql, OnDamage);
         _retention = new Retention(_entries, settings);
         try
         {
@@ -40,6 +53,9 @@ internal sealed class SqliteLog : ILogStore
                 warn($"Other programs cannot read the log file {_path} while this peer runs: the disk is full, or offers no shared memory.");
 
             Bytes = ReadUsedBytes();
+
+            // An earlier version drops cursors from a full table without leaving a note.
+            KnowsAllCursors = !_isNew && !_cursors.IsFull() && (!_hasAddedTables || _facts.Read(FactTable.DroppedCursor) == 0);
         }
         catch (Exception failure)
         {
@@ -50,11 +66,16 @@ internal sealed class SqliteLog : ILogStore
 
     public long Bytes { get; private set; }
 
+    public bool KnowsAllCursors { get; private set; }
+
     internal SqliteConnection Connection { get; }
 
-    public IReadOnlyList<StreamHead> ReadHeads() => Use(_heads.Read);
+    public IReadOnlyList<StreamHead> ReadHeads() =>
+        Use(() => _heads.Read().ConvertAll(head => _hasAddedTables ? head with { End = _ends.Read(head) } : head));
 
     public byte[]? ReadCursor(SubscriptionKey key) => Use(() => _cursors.Read(key));
+
+    public byte[]? ReadMemberCursor(MemberCursorKey key) => Use(() => _hasAddedTables ? _memberCursors.Read(key) : null);
 
     public IReadOnlyList<LogEntry> Read(StreamId stream, ulong from, int bytes) => Use(() => _entries.Read(stream, from, bytes));
 
@@ -65,9 +86,20 @@ internal sealed class SqliteLog : ILogStore
         _sql["BEGIN IMMEDIATE"].Run();
         try
         {
+            if (!_hasCommitted)
+                Upgrade();
+
             Apply(batch, now);
+            var dropped = SaveCursors(batch, now);
             var bytes = ReadUsedBytes();
             _sql["COMMIT"].Run();
+            _hasAddedTables = _hasCommitted = true;
+            foreach (var limit in dropped)
+            {
+                KnowsAllCursors = false;
+                _warn($"The log file {_path} keeps at most {limit}, and has dropped the one that was saved longest ago.");
+            }
+
             return bytes;
         }
         catch
@@ -107,9 +139,20 @@ internal sealed class SqliteLog : ILogStore
 
         // The peer that held the lock may have created the tables meanwhile.
         if (isNew && FileKind.Log.IsNew(Connection, _path))
-            Connection.Run($"BEGIN; {FileKind.Log.Mark} {EntryTable.Schema} {HeadTable.Schema} {CursorTable.Schema} COMMIT");
+        {
+            _isNew = true;
+            Connection.Run($"BEGIN; {FileKind.Log.Mark} {EntryTable.Schema} {HeadTable.Schema} {CursorTable.Schema} {AddedSchema} COMMIT");
+        }
 
+        _hasAddedTables = Connection.Number("SELECT count(*) FROM sqlite_schema WHERE name = 'facts'") > 0;
         _pageBytes = Connection.Number("PRAGMA page_size");
+    }
+
+    /// <summary>Catches up with an earlier version's use of the file. Opening does not do it, so that it works on a full disk.</summary>
+    private void Upgrade()
+    {
+        SqliteException.ThrowExceptionForRC(sqlite3_exec(Connection.Handle, AddedSchema), Connection.Handle);
+        _ends.RemoveOrphans();
     }
 
     private void Apply(LogBatch batch, Instant now)
@@ -118,18 +161,39 @@ internal sealed class SqliteLog : ILogStore
         {
             _entries.Remove(stream);
             _heads.Remove(stream);
+            _ends.Remove(stream);
         }
 
         _retention.MakeRoom(batch.Entries, batch.Forgotten.Count == 0 ? Bytes : ReadUsedBytes(), now);
         foreach (var entry in batch.Entries)
             _entries.Add(entry, now);
         foreach (var head in batch.Heads)
+        {
             _heads.Save(head);
+            _ends.Save(head);
+        }
+    }
+
+    /// <summary>Returns the limits that have pushed out a cursor.</summary>
+    private HashSet<string> SaveCursors(LogBatch batch, Instant now)
+    {
+        var limits = new HashSet<string>();
         foreach (var (key, cursor) in batch.Cursors)
         {
             if (_cursors.Save(key, cursor, now))
-                _warn($"The log file {_path} keeps at most {CursorTable.MaxCursors} cursors, and has dropped the one that was saved longest ago.");
+                limits.Add($"{CursorTable.MaxCursors} cursors");
         }
+
+        foreach (var (key, cursor) in batch.MemberCursors)
+        {
+            if (_memberCursors.Save(key, cursor))
+                limits.Add($"{MemberCursorTable.MaxCursors} cursors of other members");
+        }
+
+        if (limits.Count > 0)
+            _facts.Save(FactTable.DroppedCursor, 1);
+
+        return limits;
     }
 
     private long ReadUsedBytes() => (_sql["PRAGMA page_count"].Scalar() - _sql["PRAGMA freelist_count"].Scalar()) * _pageBytes;

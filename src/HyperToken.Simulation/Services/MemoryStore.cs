@@ -9,10 +9,13 @@ internal sealed class MemoryStore : ILogStore
 {
     private readonly Dictionary<StreamId, (StreamHead Head, EntryIndex Entries)> _streams = [];
     private readonly Dictionary<SubscriptionKey, byte[]> _cursors = [];
+    private readonly Dictionary<MemberCursorKey, byte[]> _memberCursors = [];
 
     public bool IsFull { get; set; }
 
     public bool IsUnreadable { get; set; }
+
+    public bool KnowsAllCursors { get; set; }
 
     public long Bytes => _streams.Values.SelectMany(stream => stream.Entries.From(0)).Sum(entry => (long)entry.Bytes.Length);
 
@@ -21,6 +24,8 @@ internal sealed class MemoryStore : ILogStore
     public IReadOnlyList<StreamHead> ReadHeads() => [.. _streams.Values.Select(stream => stream.Head)];
 
     public byte[]? ReadCursor(SubscriptionKey key) => _cursors.GetValueOrDefault(key);
+
+    public byte[]? ReadMemberCursor(MemberCursorKey key) => _memberCursors.GetValueOrDefault(key);
 
     public IReadOnlyList<LogEntry> Read(StreamId stream, ulong from, int bytes)
     {
@@ -54,6 +59,8 @@ internal sealed class MemoryStore : ILogStore
             _streams[entry.Stream].Entries.TryAdd(entry);
         foreach (var (key, cursor) in batch.Cursors)
             _cursors[key] = cursor;
+        foreach (var (key, cursor) in batch.MemberCursors)
+            _memberCursors[key] = cursor;
     }
 
     public void Dispose()

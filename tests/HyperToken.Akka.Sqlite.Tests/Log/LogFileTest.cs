@@ -45,6 +45,9 @@ public abstract class LogFileTest : IDisposable
         connection.Run(text);
     }
 
+    /// <summary>Creates a file as the first version of format 1 wrote it.</summary>
+    private protected void CreateOldFile() => Run(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Log", "format-1.sql")));
+
     /// <summary>Damages every occurrence of a text in a closed file.</summary>
     private protected void FlipBitIn(ReadOnlySpan<byte> text, string name = "log")
     {

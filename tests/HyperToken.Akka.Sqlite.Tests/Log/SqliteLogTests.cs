@@ -33,7 +33,7 @@ public sealed class SqliteLogTests : LogFileTest
     [Fact]
     public void A_file_in_format_1_should_keep_opening()
     {
-        Run(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Log", "format-1.sql")));
+        CreateOldFile();
         AssertHoldsSample();
 
         using var log = Open();

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 
@@ -9,10 +10,16 @@ internal interface ILogStore : IDisposable
     /// <summary>The size of the content. It is known without a read.</summary>
     long Bytes { get; }
 
+    /// <summary>Whether the store existed before this process opened it, and has never dropped a cursor for lack of room.</summary>
+    bool KnowsAllCursors { get; }
+
     IReadOnlyList<StreamHead> ReadHeads();
 
     /// <summary>Returns null if there is no such cursor, and no bytes if it is damaged.</summary>
     byte[]? ReadCursor(SubscriptionKey key);
+
+    /// <summary>Reads a cursor that is kept for another member. Returns null if there is none, and no bytes if it is damaged.</summary>
+    byte[]? ReadMemberCursor(MemberCursorKey key);
 
     /// <summary>
     /// Returns the entries of a stream that end at or after a number, in order, with or without holes between them. It stops after the
@@ -36,11 +43,32 @@ internal interface ILogStore : IDisposable
 /// <param name="Forgotten">Streams to remove with their entries, before anything is added.</param>
 /// <param name="Cursors">Cursors that are new or have changed.</param>
 internal sealed record LogBatch(
-    IReadOnlyList<LogEntry> Entries, IReadOnlyList<StreamHead> Heads, IReadOnlyList<StreamId> Forgotten, IReadOnlyDictionary<SubscriptionKey, byte[]> Cursors);
+    IReadOnlyList<LogEntry> Entries, IReadOnlyList<StreamHead> Heads, IReadOnlyList<StreamId> Forgotten,
+    IReadOnlyDictionary<SubscriptionKey, byte[]> Cursors)
+{
+    /// <summary>Cursors of other members that are new or have changed. They never push out the node's own.</summary>
+    public IReadOnlyDictionary<MemberCursorKey, byte[]> MemberCursors { get; init; } = ReadOnlyDictionary<MemberCursorKey, byte[]>.Empty;
+}
 
 /// <summary>The stored part of a <see cref="LogStream"/>, which explains the fields.</summary>
 internal sealed record StreamHead(
-    StreamId Stream, PeerId? Publisher, ulong Last, Instant FirstAt, Instant LastAt, Instant ForgetAt, ulong Filled, bool IsOwn, bool IsSigned);
+    StreamId Stream, PeerId? Publisher, ulong Last, Instant FirstAt, Instant LastAt, Instant ForgetAt, ulong Filled, bool IsOwn, bool IsSigned)
+{
+    /// <summary>It holds only for this <see cref="Last"/>.</summary>
+    public StreamEnd End { get; init; }
+}
+
+/// <summary>The log's knowledge of a stream's end. Files store these numbers.</summary>
+internal enum StreamEnd
+{
+    Unknown = 0,
+    Watched = 1,
+    Lost = 2,
+    Complete = 3,
+}
+
+/// <summary>Names a subscription of another member of the cluster.</summary>
+internal readonly record struct MemberCursorKey(string Node, string Topic, string Name);
 
 /// <summary>Names a subscription of this node. The topic of a peer's handler is empty.</summary>
 internal readonly record struct SubscriptionKey(string Topic, string Name)

@@ -1,0 +1,56 @@
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Log;
+
+namespace HyperToken.Sqlite;
+
+/// <summary>
+/// The <see cref="StreamHead.End"/> of the streams in a log file. An earlier version changes heads without this table, so a row counts
+/// only while the head has the same last number.
+/// </summary>
+/// <param name="sql">The file.</param>
+/// <param name="onDamage">Hears the description of a row that is damaged.</param>
+internal sealed class EndTable(Statements sql, Action<string> onDamage)
+{
+    public const string Schema = """
+        CREATE TABLE IF NOT EXISTS stream_ends (
+            stream BLOB PRIMARY KEY,
+            last INTEGER NOT NULL,      -- that of the head when this row was saved
+            state INTEGER NOT NULL,     -- 1 watched, 2 lost, 3 complete; no row if unknown
+            checksum INTEGER NOT NULL
+        ) WITHOUT ROWID;
+        """;
+
+    public StreamEnd Read(StreamHead head)
+    {
+        using var rows = sql["SELECT last, state, checksum FROM stream_ends WHERE stream = ?"].With(head.Stream).Read();
+        if (!rows.Next())
+            return StreamEnd.Unknown;
+
+        var (last, end) = (rows.Number(0), (StreamEnd)rows.Integer(1));
+        if (ChecksumOf(head.Stream, last, end) == rows.Integer(2))
+            return last == head.Last && Enum.IsDefined(end) ? end : StreamEnd.Unknown;
+
+        onDamage("whether a publisher has ended");
+        return StreamEnd.Unknown;
+    }
+
+    public void Save(StreamHead head)
+    {
+        if (head.End == StreamEnd.Unknown)
+        {
+            Remove(head.Stream);
+            return;
+        }
+
+        sql["REPLACE INTO stream_ends VALUES (?, ?, ?, ?)"]
+            .With(head.Stream).With((long)head.Last).With((long)head.End).With(ChecksumOf(head.Stream, head.Last, head.End)).Run();
+    }
+
+    public void Remove(StreamId stream) => sql["DELETE FROM stream_ends WHERE stream = ?"].With(stream).Run();
+
+    /// <summary>Removes the rows of streams that an earlier version has forgotten.</summary>
+    public void RemoveOrphans() => sql["DELETE FROM stream_ends WHERE stream NOT IN (SELECT stream FROM heads)"].Run();
+
+    private static long ChecksumOf(StreamId stream, ulong last, StreamEnd end) =>
+        Checksum.Of([], stream.High, stream.Low, last, (ulong)end);
+}

@@ -1,0 +1,52 @@
+using HyperToken.Overlay.Log;
+
+namespace HyperToken.Sqlite;
+
+/// <summary>The cursors that a log file keeps for other members of the cluster.</summary>
+/// <param name="sql">The file.</param>
+/// <param name="onDamage">Hears the description of a row that is damaged.</param>
+internal sealed class MemberCursorTable(Statements sql, Action<string> onDamage)
+{
+    public const int MaxCursors = 10_000;
+
+    public const string Schema = """
+        CREATE TABLE IF NOT EXISTS member_cursors (
+            id INTEGER PRIMARY KEY,     -- grows in the order of saving, whatever the clock says
+            node TEXT NOT NULL,
+            topic TEXT NOT NULL,
+            name TEXT NOT NULL,
+            checksum INTEGER NOT NULL,
+            cursor BLOB NOT NULL,       -- see log.proto
+            UNIQUE (node, topic, name)
+        );
+        """;
+
+    private const string OfKey = "WHERE node = ? AND topic = ? AND name = ?";
+
+    /// <inheritdoc cref="ILogStore.ReadMemberCursor"/>
+    public byte[]? Read(MemberCursorKey key)
+    {
+        using var rows = For(key, $"SELECT cursor, checksum FROM member_cursors {OfKey}").Read();
+        if (!rows.Next())
+            return null;
+        if (Checksum.Of(rows.Bytes(0)) == rows.Integer(1))
+            return rows.Bytes(0).ToArray();
+
+        onDamage($"the cursor of subscription {new SubscriptionKey(key.Topic, key.Name)} of node {key.Node}");
+        return [];
+    }
+
+    /// <summary>Saves a cursor. Returns true if it has pushed out the one that was saved longest ago.</summary>
+    public bool Save(MemberCursorKey key, byte[] cursor)
+    {
+        var isNew = For(key, $"DELETE FROM member_cursors {OfKey}").Run() == 0;
+        var isFull = isNew && sql["SELECT count(*) FROM member_cursors"].Scalar() >= MaxCursors;
+        if (isFull)
+            sql["DELETE FROM member_cursors WHERE id = (SELECT min(id) FROM member_cursors)"].Run();
+
+        For(key, "INSERT INTO member_cursors VALUES (NULL, ?, ?, ?, ?, ?)").With(Checksum.Of(cursor)).With(cursor).Run();
+        return isFull;
+    }
+
+    private Statement For(MemberCursorKey key, string text) => sql[text].With(key.Node).With(key.Topic).With(key.Name);
+}
