@@ -12,15 +12,8 @@ internal sealed class AkkaCluster(ActorSystem system) : ICluster
 
     public string Self => _cluster.SelfAddress.ToString();
 
-    public IReadOnlyList<string>? OtherMembers()
-    {
-        // A new node learns the members one by one, and the leader last. A downed one sees them all go, although they still run.
-        var state = _cluster.State;
-        var self = state.Members.FirstOrDefault(member => member.UniqueAddress == _cluster.SelfUniqueAddress);
-        return state.Leader is null || self is null or { Status: MemberStatus.Down } || _cluster.IsTerminated
-            ? null
-            : [.. state.Members.Where(member => member.Address != self.Address).Select(member => member.Address.ToString())];
-    }
+    public void ReportMembersTo(IActorRef peer) =>
+        ((ExtendedActorSystem)system).SystemActorOf(Props.Create<MemberWatcher>(peer).WithDeploy(Deploy.Local), $"hypertoken-members-{peer.Path.Uid}");
 
     public string? NodeIn(string peerAddress) => MemberAddress.NodeIn(peerAddress)?.ToString();
 }

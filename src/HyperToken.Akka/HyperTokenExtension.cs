@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Streams;
+using HyperToken.Components;
 using HyperToken.Configuration;
 using HyperToken.Links;
 using HyperToken.Links.Sockets;
@@ -15,7 +16,6 @@ using HyperToken.Overlay.Strategy;
 using HyperToken.Peers;
 using HyperToken.Seeds;
 using HyperToken.Storage;
-using HyperToken.Topics;
 
 namespace HyperToken;
 
@@ -125,7 +125,8 @@ public sealed class HyperTokenExtension : IExtension
 
         var delaysAcks = options.DelaysAcks && AckPolicy.Suits(settings.Publish);
         settings = settings with { Peer = settings.Peer.For(contact) with { DelaysAcks = delaysAcks, HasLogFile = settings.Log.Path is not null } };
-        var memory = new PeerMemory(contact, settings, new LogHost(this, contact, settings, options.Cluster, PeerTopics.IsPrivate(contact, settings)))
+        var log = new LogHandle(this, contact, settings, options.Cluster);
+        var memory = new PeerMemory(contact, settings, new NodeParts(this, log))
         {
             Authentication = keys is null ? null : new PeerAuthentication(keys, settings),
         };
@@ -134,27 +135,27 @@ public sealed class HyperTokenExtension : IExtension
         {
             ClaimFile = await ReadClaimsAsync(options, settings, memory).ConfigureAwait(false),
         };
-        var actor = await StartActorAsync(blueprint).ConfigureAwait(false);
+        var actor = await StartActorAsync(blueprint, log).ConfigureAwait(false);
+        options.Cluster?.ReportMembersTo(actor);
         await actor.Ask<PeerRequests.Done>(PeerRequests.AwaitStart.Instance, settings.AskTimeout).ConfigureAwait(false);
-        var peer = new HyperTokenPeer(contact, keys, actor, this, settings, memory);
+        var peer = new HyperTokenPeer(contact, keys, actor, this, settings, memory, log);
         Peers.Add(peer, peer.LeaveAtShutdownAsync, peer.Stopped);
         _subscriptions.Add(peer, peer.StopSubscriptionsAsync, peer.Stopped);
         return peer;
     }
 
-    private async Task<IActorRef> StartActorAsync(PeerBlueprint blueprint)
+    private async Task<IActorRef> StartActorAsync(PeerBlueprint blueprint, LogHandle log)
     {
-        var log = blueprint.Memory.Log.Host;
         try
         {
-            if (blueprint.Settings.Log.Path is not null)
+            if (log.HasFile)
                 await Task.Run(log.OpenFile).ConfigureAwait(false);
 
             return await Guardian.Ask<IActorRef>(new HyperTokenGuardian.StartPeer(blueprint), blueprint.Settings.AskTimeout).ConfigureAwait(false);
         }
         catch
         {
-            log.Close();
+            log.CloseFile();
             throw;
         }
     }

@@ -1,8 +1,11 @@
 using Akka.Actor;
+using HyperToken.Components;
 using HyperToken.Log;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wiring;
 using HyperToken.Peers;
 using HyperToken.Publishing;
 
@@ -11,7 +14,7 @@ namespace HyperToken;
 /// <content>Subscriptions and messages that survive restarts.</content>
 public sealed partial class HyperTokenPeer
 {
-    internal LogHost Log => _memory.Log.Host;
+    internal LogHandle Log { get; }
 
     /// <summary>
     /// Calls a method for every broadcast since the last one that it has handled, the peer's own included: at least once, one at a time, and in
@@ -51,18 +54,34 @@ public sealed partial class HyperTokenPeer
     }
 
     /// <summary>Ends all groups and named subscriptions in order, while the links can still carry their cursors.</summary>
-    internal Task StopSubscriptionsAsync() =>
-        Task.WhenAll(_memory.Topics.LeaveGroupsAsync(), Log.Actor.IsNobody() ? Task.CompletedTask : StopSubscriptionsAsync(static each => !each.Key.IsGroup));
+    internal Task StopSubscriptionsAsync() => Task.WhenAll(
+        _memory.Topics is { } topics ? AskUnlessStoppedAsync(topics.Actor, new LeaveGroups(), NamedSubscription.StopLimit) : Task.CompletedTask,
+        Log.IsStarted ? StopSubscriptionsAsync(new StopSubscriptions(Key: null)) : Task.CompletedTask);
 
-    internal async Task StopSubscriptionsAsync(Func<NamedSubscription, bool> which)
+    internal Task StopSubscriptionsAsync(StopSubscriptions which) => AskUnlessStoppedAsync(Actor, new LogRequest(which), NamedSubscription.StopLimit);
+
+    /// <summary>Sends a request for the log or the topics and awaits its answer, unless they have stopped with their peer.</summary>
+    internal async Task AskUnlessStoppedAsync(IActorRef actor, NodeSignal request, TimeSpan extraWait = default)
     {
         try
         {
-            await AskAsync<PeerRequests.Done>(new LogActor.Stop(which), NamedSubscription.StopLimit).ConfigureAwait(false);
+            await AskAsync<PeerRequests.Done>(actor, new NodeMessage(request), extraWait).ConfigureAwait(false);
         }
         catch (PeerUnavailableException)
         {
-            // They have ended with their peer.
+            // Nothing is left to wait for.
         }
+    }
+
+    /// <summary>Waits until other nodes have what the topics have sent them, and says goodbye. Returns what is left of the time.</summary>
+    private async Task<TimeSpan> LeaveTopicsAsync(TimeSpan wait)
+    {
+        if (_memory.Topics is not { } topics)
+            return wait;
+
+        var until = Extension.Clock.Now + wait;
+        topics.Queue.IsLeaving = true;
+        await AskUnlessStoppedAsync(topics.Actor, new LeaveTopics(until), wait).ConfigureAwait(false);
+        return until - Overlay.Instant.Min(until, Extension.Clock.Now);
     }
 }

@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Akka.Event;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
@@ -80,11 +81,18 @@ public sealed partial class HyperTokenPeer
     /// <summary>Has broadcasts wait in their order until a task ends, however it ends.</summary>
     internal async Task HoldBroadcastsAsync(Task until)
     {
-        _memory.Publications.Pause(true);
+        Pause(true);
 
         // Their callers must get an answer before ask-timeout is over.
         await until.WaitAsync(_timeout / 2).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _memory.Publications.Pause(false);
+        Pause(false);
+
+        // The peer tells its topics whether it is still joining.
+        void Pause(bool isPaused)
+        {
+            _memory.Publications.Pause(isPaused);
+            Actor.Tell(PublishQueue.Filled.Instance, ActorRefs.NoSender);
+        }
     }
 
     /// <summary>Returns a limit for <see cref="BroadcastAcknowledgedAsync"/>: the wanted one, unless <c>hypertoken.ask-timeout</c> is too short for it.</summary>

@@ -2,6 +2,7 @@ using Akka.Actor;
 using HyperToken.Configuration;
 using HyperToken.Inspection;
 using HyperToken.Links;
+using HyperToken.Log;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Peer;
@@ -27,7 +28,7 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     private Task _leaving = Task.CompletedTask;
 
     internal HyperTokenPeer(
-        Contact contact, KeyPair? keys, IActorRef actor, HyperTokenExtension extension, HyperTokenSettings settings, PeerMemory memory)
+        Contact contact, KeyPair? keys, IActorRef actor, HyperTokenExtension extension, HyperTokenSettings settings, PeerMemory memory, LogHandle log)
     {
         Contact = contact;
         Keys = keys;
@@ -37,7 +38,7 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
         _timeout = settings.AskTimeout;
         _memory = memory;
         _stopped = memory.Stopped;
-        memory.Topics.Peer = this;
+        Log = log;
     }
 
     /// <summary>The peer's id.</summary>
@@ -191,7 +192,7 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     {
         // First, because subscribers may publish while they handle their last messages.
         await StopSubscriptionsAsync().ConfigureAwait(false);
-        wait = await _memory.Topics.LeaveAsync(wait).ConfigureAwait(false);
+        wait = await LeaveTopicsAsync(wait).ConfigureAwait(false);
         await (Status?.SayGoodbyeAsync() ?? Task.CompletedTask).ConfigureAwait(false);
         _memory.Publications.IsLeaving = true;
         try

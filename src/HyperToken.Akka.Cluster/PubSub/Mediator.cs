@@ -7,6 +7,7 @@ using Akka.Event;
 using Akka.Routing;
 using HyperToken.Configuration;
 using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Wiring;
 using HyperToken.Topics;
 
 namespace HyperToken.Clustering;
@@ -88,11 +89,8 @@ internal sealed class Mediator(Task<ClusterPeer> starting, DistributedPubSubSett
                 Await(RouteAsync(send, send.ExcludeSelf ? TopicRoute.OtherNodesActors : TopicRoute.AllActors, send.Path, sender));
                 break;
             case Subscribe subscribe:
-                _topics.Tell(new TopicActor.Subscribe(RegistrationOf(subscribe.Topic, subscribe.Group), subscribe.Ref)
-                {
-                    StartsRouter = true,
-                    Acknowledgement = (new SubscribeAck(subscribe), sender, Self),
-                });
+                var request = new AddSubscriber(RegistrationOf(subscribe.Topic, subscribe.Group), new HostRef(subscribe.Ref)) { StartsRouter = true };
+                _topics.Actor.Tell(new TopicHost.AcknowledgedRequest(request, new SubscribeAck(subscribe), sender, Self));
                 _original.Tell(subscribe, ActorRefs.Nobody);
                 break;
             case Unsubscribe or Remove when _open.Count > 0:
@@ -169,7 +167,7 @@ internal sealed class Mediator(Task<ClusterPeer> starting, DistributedPubSubSett
             ActorTaskScheduler.RunTask(() => _open.ElementAt(_open.Count / 2));
     }
 
-    private async Task<CurrentTopics> ListTopicsAsync() => new((await _topics.ListenersAsync().ConfigureAwait(false))
+    private async Task<CurrentTopics> ListTopicsAsync() => new((await _topics.ListenersAsync(new ListListeners(Topic: null)).ConfigureAwait(false))
         .Select(each => each.Registration).Where(each => each.Kind is RegistrationKind.Topic or RegistrationKind.Queue).Select(each => each.Name).ToImmutableHashSet());
 
     /// <summary>Akka.NET counts only the subscribers of this node.</summary>

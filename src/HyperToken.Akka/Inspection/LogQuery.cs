@@ -11,7 +11,7 @@ internal sealed class LogQuery(HyperTokenPeer peer) : IInspectionQuery
     public string Does => "how far its named subscriptions are behind, and the state of its log file";
 
     public async Task<object> AnswerAsync(string argument, CancellationToken stop) => argument.Length == 0
-        ? LogView.Of(await peer.InspectAsync().ConfigureAwait(false), peer.Log.Context.Settings.NodeName)
+        ? LogView.Of(await peer.InspectAsync().ConfigureAwait(false), peer.Log.Settings.NodeName)
         : throw new InspectionException($"'{Name}' takes nothing more, and '{argument}' was given.");
 }
 

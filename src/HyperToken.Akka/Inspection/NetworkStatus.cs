@@ -2,11 +2,11 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Reflection;
 using Akka.Actor;
+using HyperToken.Components;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Status;
 using HyperToken.Overlay.Topics;
 using HyperToken.Peers;
-using HyperToken.Topics;
 
 namespace HyperToken.Inspection;
 
@@ -193,7 +193,9 @@ public sealed class NetworkStatus
     private async Task<NodeStatus> DescribeAsync()
     {
         var report = await _peer.InspectAsync().ConfigureAwait(false);
-        var listeners = _peer.Memory.Topics.Host is { } host ? await host.ListAsync(new TopicActor.ListListeners(Topic: null, IsOfThisNode: true)).ConfigureAwait(false) : [];
+        var listeners = _peer.Memory.Topics is { Actor: var actor }
+            ? await _peer.AskAsync<ListenerInfo[]>(actor, new NodeMessage(new ListListeners(Topic: null, IsOfThisNode: true))).ConfigureAwait(false)
+            : [];
         var topics = listeners.Where(each => each.Registration.Kind != RegistrationKind.Actor)
             .AggregateBy(each => each.Registration.Name, 0, (sum, each) => sum + each.Count).OrderByDescending(topic => topic.Value).ToArray();
         var counters = report.Counters;

@@ -60,7 +60,7 @@ internal sealed class PeerLinks(
         else if (link.IsOpen)
             KeepOneOf(current, link);
 
-        blueprint.Memory.Log.OnLinkChanged(link.Remote.Id);
+        blueprint.Memory.Parts.OnLinkChanged(link.Remote.Id);
     }
 
     /// <summary>Forgets a link that has closed. One that was replaced, or never in use, goes silently.</summary>
@@ -72,7 +72,7 @@ internal sealed class PeerLinks(
         if (link is StreamLink)
             log.Debug("The link to {Peer} has closed: {Reason}", link.Remote, reason);
 
-        blueprint.Memory.Log.OnLinkChanged(link.Remote.Id);
+        blueprint.Memory.Parts.OnLinkChanged(link.Remote.Id);
         output.Signal(new LinkClosed(link.Remote, Lost: reason is LinkCloseReason.Gone or LinkCloseReason.Overflow));
     }
 

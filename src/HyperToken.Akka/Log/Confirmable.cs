@@ -63,7 +63,7 @@ public sealed record SubscriptionGap(string Topic, string Name, PeerId? Publishe
     public bool IsUnreadable { get; init; }
 
     internal static SubscriptionGap Of(SubscriptionKey key, LogGap gap) =>
-        new(key.Topic, key.Name, gap.Publisher, gap.Last == 0 ? null : (long)(gap.Last - gap.First + 1)) { IsUnreadable = gap.IsUnreadable };
+        new(key.Topic, key.Name, gap.Publisher, gap.Count) { IsUnreadable = gap.IsUnreadable };
 }
 
 /// <summary>Where a named subscription begins the first time. Once it has a cursor, it goes on from there.</summary>

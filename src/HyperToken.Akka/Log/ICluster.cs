@@ -1,3 +1,5 @@
+using Akka.Actor;
+
 namespace HyperToken.Log;
 
 /// <summary>The cluster around a peer, whose members keep each other's cursors. Any thread may call it.</summary>
@@ -6,8 +8,8 @@ internal interface ICluster
     /// <summary>This node's address, without the UID that changes at each start.</summary>
     string Self { get; }
 
-    /// <summary>Returns the addresses of the other members, or null while this node is not a member.</summary>
-    IReadOnlyList<string>? OtherMembers();
+    /// <summary>Sends a peer's actor <see cref="Overlay.Wiring.MembersChanged"/> from now on, until that stops.</summary>
+    void ReportMembersTo(IActorRef peer);
 
     /// <summary>Returns the node in a peer's address, or null.</summary>
     string? NodeIn(string peerAddress);

@@ -1,21 +1,22 @@
 using Akka;
 using Akka.Actor;
 using Akka.Event;
-using HyperToken.Overlay;
-using HyperToken.Overlay.Broadcast;
+using HyperToken.Components;
 using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
-using HyperToken.Peers;
+using HyperToken.Overlay.Wiring;
+using HyperToken.Topics;
 
 namespace HyperToken.Log;
 
 /// <summary>Hands the messages of a named subscription to an actor: one of the application, or the source of a stream.</summary>
 /// <param name="peer">The peer.</param>
-/// <param name="filter">Chooses and reads the messages.</param>
-/// <param name="name">The subscription's name.</param>
+/// <param name="topics">Reads the objects of the subscription's topic. Null if it has none, and gets the peer's broadcasts.</param>
+/// <param name="key">The subscription.</param>
 /// <param name="actor">The actor.</param>
 /// <param name="isStream">Whether it is the source of a stream, which loses nothing and has to be completed.</param>
-internal sealed class LogSubscriber(HyperTokenPeer peer, IMessageFilter filter, string name, IActorRef actor, bool isStream) : IHostedSubscriber
+internal sealed class LogSubscriber(HyperTokenPeer peer, TopicsHandle? topics, SubscriptionKey key, IActorRef actor, bool isStream)
 {
     public const int MaxNameLength = LogFrame.MaxNameLength;
 
@@ -24,13 +25,12 @@ internal sealed class LogSubscriber(HyperTokenPeer peer, IMessageFilter filter, 
     private Task _registered = Task.CompletedTask;
     private volatile bool _isStopping;
 
-    public SubscriptionKey Key { get; } = new(filter.Topic, name);
-
     public IActorRef Actor => actor;
 
-    public bool MayLoseMessages => !isStream;
-
     public bool HasEnded { get; private set; }
+
+    /// <summary>Tells publishers that a log wants the topic, so that they broadcast it even if it is selective.</summary>
+    private Registration Registration => new(RegistrationKind.Named, key.Topic, key.Name);
 
     /// <exception cref="ArgumentException">The text cannot name a subscription or its topic.</exception>
     public static void CheckName(string text, string parameter)
@@ -42,78 +42,97 @@ internal sealed class LogSubscriber(HyperTokenPeer peer, IMessageFilter filter, 
 
     public LogSubscriber Subscribe(SubscriptionStart start)
     {
-        var now = peer.Log.Now;
-        var ago = peer.Extension.Clock.Calendar.GetUtcNow() - start.Time ?? TimeSpan.Zero;
-        var since = Instant.Max(Instant.Zero, Instant.Min(now, now + -ago));
-        _registered = filter.RegisterAsync(name, this);
-        peer.Actor.Tell(new LogActor.Subscribe(this, new ReaderStart(since, now)), ActorRefs.NoSender);
+        if (peer.Log is { HasFile: false, Cluster: null })
+        {
+            peer.Extension.Limits.WarnOf(
+                nameof(LogSubscriber),
+                "Named subscriptions outside a cluster forget their place when the process ends, unless hypertoken.log.path names a file.");
+        }
+
+        var clock = peer.Extension.Clock;
+        var request = new StartSubscription(key, new HostRef(this), clock.Now, Ago: clock.Calendar.GetUtcNow() - start.Time ?? TimeSpan.Zero);
+        if (topics is not null)
+            _registered = peer.AskUnlessStoppedAsync(topics.Actor, new AddSubscriber(Registration, new HostRef(this)));
+
+        peer.Actor.Tell(new NodeMessage(new LogRequest(request with { MayLoseMessages = !isStream })), ActorRefs.NoSender);
         return this;
     }
 
     /// <summary>Ends when the cursor is saved for the first time. In a cluster that takes until the node has joined.</summary>
     public async Task BegunAsync()
     {
-        using var stopped = peer.Stopped.Register(OnEnded);
+        using var stopped = peer.Stopped.Register(() => OnEnded(refusal: null));
         if (await _begun.Task.ConfigureAwait(false) is { } failure)
             throw failure;
 
         await _registered.ConfigureAwait(false);
     }
 
-    public void Refuse(Exception cause)
+    /// <summary>Ends the subscription in order, unless it has another subscriber by now.</summary>
+    public Task StopAsync() => peer.StopSubscriptionsAsync(new StopSubscriptions(key) { Subscriber = new HostRef(this) });
+
+    /// <summary>Takes a signal of the subscription, in the log's actor.</summary>
+    public void Handle(SubscriberSignal signal, IActorRef log)
     {
-        _log.Error("Subscription {Subscription} cannot begin: {Cause}", Key, cause.Message);
-        _begun.TrySetResult(cause);
-        filter.Unregister(name, this);
-        if (isStream)
-            actor.Tell(new Status.Failure(cause), ActorRefs.NoSender);
-    }
-
-    public bool Wants(EnvelopeBody message) => filter.Wants(message);
-
-    public void OnBegun(bool isNew)
-    {
-        _log.Info("Subscription {Subscription} {Outcome}", Key, isNew ? "has no earlier cursor, and begins anew" : "goes on from its cursor");
-        _begun.TrySetResult(null);
-    }
-
-    public bool TryDeliver(Delivery delivery, bool mayBeRepeated)
-    {
-        if (filter.Read(delivery.Message) is not var (content, sender))
-            return false;
-
-        var received = Confirmable.Of(content, mayBeRepeated, Confirm);
-        actor.Tell(isStream ? new Buffered(this, delivery, received) : received, sender);
-        return true;
-
-        void Confirm()
+        switch (signal)
         {
-            delivery.Confirm();
-            peer.Log.Wake();
+            case MessageDelivered delivered:
+                Deliver(delivered, log);
+                break;
+            case GapFound found:
+                actor.Tell(SubscriptionGap.Of(key, found.Gap), ActorRefs.NoSender);
+                break;
+            case SubscriptionBegun:
+                _begun.TrySetResult(null);
+                break;
+            case SubscriptionStopping:
+                _isStopping = true;
+                break;
+            case SubscriptionEnded ended:
+                OnEnded(ended.Refusal);
+                break;
         }
     }
 
-    public void OnGap(LogGap gap) => actor.Tell(SubscriptionGap.Of(Key, gap), ActorRefs.NoSender);
-
-    public void OnStopping() => _isStopping = true;
-
-    public void OnEnded()
+    private void Deliver(MessageDelivered delivered, IActorRef log)
     {
-        (HasEnded, _isStopping) = (true, true);
-        filter.Unregister(name, this);
-        _begun.TrySetResult(new PeerUnavailableException($"Subscription {Key} has ended before it began: the peer or the subscriber has stopped, or another subscriber has its name."));
-        if (isStream)
-            actor.Tell(new Status.Success(Done.Instance), ActorRefs.NoSender);
+        var (message, receipt) = (delivered.Message, new Receipt(key, delivered.Delivery, log));
+        var read = topics is null ? (message, ActorRefs.NoSender) : TopicMessage.TryRead(message) is { } written ? topics.Reader.Read(written) : null;
+        if (read is not var (content, sender))
+        {
+            actor.Tell(new SubscriptionGap(key.Topic, key.Name, message.Origin, Count: 1) { IsUnreadable = true }, ActorRefs.NoSender);
+            receipt.Settle(DeliveryOutcome.Unreadable);
+            return;
+        }
+
+        var received = Confirmable.Of(content, delivered.MayBeRepeated, receipt.Confirm);
+        actor.Tell(isStream ? new Buffered(this, receipt, received) : received, sender);
     }
 
-    private void Return(Delivery delivery)
+    private void OnEnded(string? refusal)
     {
-        delivery.IsReturned = true;
-        peer.Log.Wake();
+        (HasEnded, _isStopping) = (true, true);
+        topics?.Tell(new RemoveSubscriber(Registration, new HostRef(this)));
+        if (refusal is not null)
+            _log.Error("Subscription {Subscription} cannot begin: {Cause}", key, refusal);
+
+        Exception cause = refusal is not null ? new InvalidOperationException(refusal) : new PeerUnavailableException(
+            $"Subscription {key} has ended before it began: the peer or the subscriber has stopped, or another subscriber has its name.");
+        _begun.TrySetResult(cause);
+        if (isStream)
+            actor.Tell(refusal is null ? new Status.Success(Done.Instance) : new Status.Failure(cause), ActorRefs.NoSender);
+    }
+
+    /// <summary>Tells the log what has become of one delivery. Any thread may call it.</summary>
+    internal sealed class Receipt(SubscriptionKey key, long delivery, IActorRef log)
+    {
+        public void Confirm() => Settle(DeliveryOutcome.Confirmed);
+
+        public void Settle(DeliveryOutcome outcome) => log.Tell(new NodeMessage(new DeliverySettled(key, delivery, outcome)), ActorRefs.NoSender);
     }
 
     /// <summary>A message in the buffer of a stream's source.</summary>
-    internal sealed class Buffered(LogSubscriber subscriber, Delivery delivery, Confirmable message) : INoSerializationVerificationNeeded
+    internal sealed class Buffered(LogSubscriber subscriber, Receipt receipt, Confirmable message) : INoSerializationVerificationNeeded
     {
         /// <summary>Returns null once the subscription stops: the message might not be confirmed in time, and would be handled twice.</summary>
         public Confirmable? Take()
@@ -121,49 +140,8 @@ internal sealed class LogSubscriber(HyperTokenPeer peer, IMessageFilter filter, 
             if (!subscriber._isStopping)
                 return message;
 
-            subscriber.Return(delivery);
+            receipt.Settle(DeliveryOutcome.Returned);
             return null;
         }
     }
-}
-
-/// <summary>A subscriber as the log's actor knows it.</summary>
-internal interface IHostedSubscriber : ILogSubscriber
-{
-    SubscriptionKey Key { get; }
-
-    /// <summary>The subscription loses its subscriber when this actor stops.</summary>
-    IActorRef Actor { get; }
-
-    /// <summary>The subscription cannot begin.</summary>
-    void Refuse(Exception cause);
-}
-
-/// <summary>Chooses the broadcasts of a named subscription, and makes objects of them.</summary>
-internal interface IMessageFilter
-{
-    /// <summary>The topic, or empty for a peer's handler.</summary>
-    string Topic { get; }
-
-    bool Wants(EnvelopeBody message);
-
-    /// <summary>Tells publishers that a log wants the messages. The task ends when they know.</summary>
-    Task RegisterAsync(string name, LogSubscriber subscriber) => Task.CompletedTask;
-
-    void Unregister(string name, LogSubscriber subscriber)
-    {
-    }
-
-    /// <summary>Returns null if this node cannot read the message.</summary>
-    (object Content, IActorRef? Sender)? Read(EnvelopeBody message);
-}
-
-/// <summary>Chooses the broadcasts that a peer's handlers get.</summary>
-internal sealed class ApplicationFilter : IMessageFilter
-{
-    public string Topic => "";
-
-    public bool Wants(EnvelopeBody message) => default(Interest).Covers(message.Type, message.ClientId);
-
-    public (object Content, IActorRef? Sender)? Read(EnvelopeBody message) => (message, ActorRefs.NoSender);
 }

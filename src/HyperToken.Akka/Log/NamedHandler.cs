@@ -1,6 +1,7 @@
 using Akka.Event;
 using Akka.Streams.Dsl;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Log;
 
 namespace HyperToken.Log;
 
@@ -14,14 +15,14 @@ internal sealed class NamedHandler(HyperTokenPeer peer, string name, Func<Confir
 
     public async Task<IAsyncDisposable> StartAsync(SubscriptionStart start)
     {
-        _subscriber = NamedStreams.SourceOf<EnvelopeBody>(peer, new ApplicationFilter(), name, start, Report)
+        _subscriber = NamedStreams.SourceOf<EnvelopeBody>(peer, topics: null, new SubscriptionKey(Topic: "", name), start, Report)
             .To(Sink.ForEachAsync<Confirmable<EnvelopeBody>>(parallelism: 1, message => Task.Run(() => HandleAsync(message))))
             .Run(peer.Extension.Materializer);
         await _subscriber.BegunAsync().ConfigureAwait(false);
         return this;
     }
 
-    public ValueTask DisposeAsync() => new(peer.StopSubscriptionsAsync(subscription => subscription.Subscriber == _subscriber));
+    public ValueTask DisposeAsync() => new(_subscriber?.StopAsync() ?? Task.CompletedTask);
 
     private async Task HandleAsync(Confirmable<EnvelopeBody> received)
     {

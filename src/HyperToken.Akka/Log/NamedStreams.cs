@@ -30,7 +30,9 @@ public static class NamedStreams
         this HyperTokenTopics topics, string topic, string name, SubscriptionStart start, Action<SubscriptionGap> onGap)
     {
         ArgumentNullException.ThrowIfNull(topics);
-        return SourceOf<T>(topics.Peer, topics.FilterOf(topic), name, start, onGap).MapMaterializedValue(subscriber => subscriber.BegunAsync());
+        LogSubscriber.CheckName(topic, nameof(topic));
+        return SourceOf<T>(topics.Peer, topics.Handle, new SubscriptionKey(topic, name), start, onGap)
+            .MapMaterializedValue(subscriber => subscriber.BegunAsync());
     }
 
     /// <summary>A source of the broadcasts since the last confirmation, the peer's own included.</summary>
@@ -42,21 +44,22 @@ public static class NamedStreams
     public static Source<Confirmable<EnvelopeBody>, Task> NamedSource(this HyperTokenPeer peer, string name, SubscriptionStart start, Action<SubscriptionGap> onGap)
     {
         ArgumentNullException.ThrowIfNull(peer);
-        return SourceOf<EnvelopeBody>(peer, new ApplicationFilter(), name, start, onGap).MapMaterializedValue(subscriber => subscriber.BegunAsync());
+        return SourceOf<EnvelopeBody>(peer, topics: null, new SubscriptionKey(Topic: "", name), start, onGap)
+            .MapMaterializedValue(subscriber => subscriber.BegunAsync());
     }
 
     /// <summary>A sink that confirms each element.</summary>
     public static Sink<Confirmable<T>, Task<Done>> ConfirmingSink<T>() => Sink.ForEach<Confirmable<T>>(static element => element.Confirm());
 
     internal static Source<Confirmable<T>, LogSubscriber> SourceOf<T>(
-        HyperTokenPeer peer, IMessageFilter filter, string name, SubscriptionStart start, Action<SubscriptionGap> onGap)
+        HyperTokenPeer peer, TopicsHandle? topics, SubscriptionKey key, SubscriptionStart start, Action<SubscriptionGap> onGap)
     {
-        LogSubscriber.CheckName(name, nameof(name));
+        LogSubscriber.CheckName(key.Name, "name");
         ArgumentNullException.ThrowIfNull(onGap);
 
         // The buffer has room for all unconfirmed messages, and for a gap in every stream.
         return Source.ActorRef<object>(peer.Settings.Log.MaxUnconfirmed + StreamCatalog.MaxStreams, OverflowStrategy.Fail)
-            .MapMaterializedValue(source => new LogSubscriber(peer, filter, name, source, isStream: true).Subscribe(start))
+            .MapMaterializedValue(source => new LogSubscriber(peer, topics, key, source, isStream: true).Subscribe(start))
             .SelectMany(received => ElementsOf<T>(received, onGap));
     }
 

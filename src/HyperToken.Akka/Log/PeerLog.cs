@@ -1,165 +1,85 @@
-using Akka.Actor;
-using HyperToken.Links;
-using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Broadcast.Repair;
-using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Status;
-using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wiring;
+using HyperToken.Peers;
 using HyperToken.Publishing;
 using HyperToken.Storage;
 
 namespace HyperToken.Log;
 
-/// <summary>
-/// The log as the peer's actor sees it. It starts the <see cref="LogActor"/> when there is a file, a named subscription or a request of
-/// another log, so other peers pay nothing. From then on it passes on broadcasts, frames and links. It outlives crashes of the peer.
-/// </summary>
-internal sealed class PeerLog(LogHost host, MessageMemory memory)
+/// <summary>A running log as the peer's actor sees it: the way to it, its last report, and the publishers that wait for it.</summary>
+internal sealed class PeerLog
 {
-    private readonly Dictionary<PeerId, ILink> _announced = [];
-    private readonly List<(Publication Publication, EnvelopeBody Message)> _published = [];
-    private LogFeed? _feed;
-    private LinkBook _links = null!;
-    private Instant _packLeftAt;
+    private readonly Dictionary<(StreamId Stream, ulong Number), Waiting> _waiting = [];
+    private readonly List<Waiting> _ofThisTurn = [];
+    private LogReport _report = LogReport.Idle;
 
-    public LogHost Host => host;
-
-    /// <summary>Connects the log to a new life of the peer's actor.</summary>
-    public void OnPeerStarted(IActorRef peer, LinkBook links)
+    public PeerLog(LogHandle log, PeerBlueprint blueprint, INodeOutput output)
     {
-        (host.Peer, _links) = (peer, links);
-        foreach (var id in _announced.Keys.ToArray())
-            OnLinkChanged(id);
-
-        if (_feed is null && host.HasFile)
-            StartActor().Restore(host.TakeOwnRecent(), host.PeerNow);
+        var (memory, now) = (blueprint.Memory.Messages, blueprint.Clock.Now);
+        var feed = new LogFeed(memory, now, log.Offset);
+        feed.Restore(log.TakeOwnRecent(), now);
+        Gateway = new LogGateway(blueprint.Self.Id, feed, log.HasFile ? memory : null, output);
     }
 
-    /// <summary>Fails the publishers that wait, because their messages may never leave.</summary>
-    public void OnPeerCrashed(Exception cause)
+    public LogGateway Gateway { get; }
+
+    /// <summary>The state of the log a moment ago.</summary>
+    public LogReport Report => _report with { Counters = _report.Counters with { Dropped = _report.Counters.Dropped + Gateway.Dropped } };
+
+    /// <summary>Whether the caller of a publication waits for disks. Relays and <c>status</c> must work on a full disk, too.</summary>
+    public static bool IsAwaitedBy(Publication publication, bool hasFile) =>
+        publication.OnDisk is not null || (hasFile && !publication.IsPatient && publication.Type != StatusQuestion.MessageType);
+
+    /// <summary>Takes over the answer to a publisher.</summary>
+    public void AwaitDisk(Publication publication, EnvelopeBody message)
     {
-        Flush(sentTo: 0);
-        host.Actor.Tell(new LogActor.PeerCrashed(cause));
+        var (stream, wanted) = (StreamId.Of(message.Origin, message.Incarnation), publication.OnDisk);
+        _ofThisTurn.Add(_waiting[(stream, message.Sequence)] = new Waiting(publication, message));
+        Gateway.AwaitDisk(new DiskWait(stream, message.Sequence, wanted?.Copies ?? 1, wanted?.Limit));
     }
 
-    /// <summary>Passes on that a link has opened or closed, or has replaced another.</summary>
-    public void OnLinkChanged(PeerId id)
+    public void Handle(NodeSignal signal)
     {
-        if (_feed is null || _links.Find(id) is var link && link == _announced.GetValueOrDefault(id))
-            return;
-
-        if (link is null)
-        {
-            _announced.Remove(id);
-            host.Actor.Tell(new LogActor.Unlinked(id));
-            return;
-        }
-
-        _announced[id] = link;
-        host.Actor.Tell(new LogActor.Linked(link.Remote, link.Trust == LinkTrust.Cluster ? host.Cluster?.NodeIn(link.Remote.Address) : null, link.KnowsLog));
+        Gateway.Handle(signal);
+        if (signal is LogReported reported)
+            _report = reported.Report;
+        else if (signal is DiskWaitEnded { Wait: var wait } ended && _waiting.Remove((wait.Stream, wait.Number), out var waiting))
+            waiting.End(ended.Failure);
     }
 
-    public void OnFrame(ILink link, LogFrame frame, int bytes)
-    {
-        Start();
-        if (host.Backlog.IsFull)
-        {
-            host.Backlog.CountDropped(1);
-            return;
-        }
-
-        host.Backlog.Add(bytes);
-        host.Actor.Tell(new LogActor.FrameArrived(link.Remote.Id, frame, bytes));
-    }
-
-    /// <summary>A released peer would close the link at a frame that it does not know.</summary>
-    public void Send(PeerId to, LogFrame frame, Instant now)
-    {
-        if (_links.Find(to) is { KnowsLog: true })
-            _links.Send(to, frame, now);
-    }
-
-    /// <summary>Passes on a request of the application, after the broadcasts that came before it.</summary>
-    public void Forward(LogActor.IRequest request)
-    {
-        Start();
-        host.Actor.Forward(request);
-    }
-
-    /// <summary>Takes over the answer to a publisher that has to wait for disks. Relays and <c>status</c> must work on a full disk, too.</summary>
-    public bool TryAwaitDisk(Publication publication, EnvelopeBody message)
-    {
-        if (publication.OnDisk is null && (!host.HasFile || publication.IsPatient || publication.Type == StatusQuestion.MessageType))
-            return false;
-
-        _published.Add((publication, message));
-        host.Backlog.AddPublisher();
-        return true;
-    }
-
-    /// <summary>Hands the log what the peer's turn has brought.</summary>
+    /// <param name="sentTo">The number of contacts that got the peer's last pack.</param>
     public void Flush(int sentTo)
     {
-        if (_published.Count > 0 && _feed is null)
-            StartActor();
+        foreach (var waiting in _ofThisTurn)
+            waiting.SentTo = sentTo;
 
-        var news = _feed?.Take() ?? LogNews.None;
-        if (_feed is not null && host.Backlog.IsFull)
-            news = DropOthers(news);
-        if (news is not { Envelopes: [], Evicted: [] } || _published.Count > 0)
-            Tell(news, sentTo);
+        _ofThisTurn.Clear();
+        Gateway.Flush();
     }
 
-    private void Tell(LogNews news, int sentTo)
+    /// <summary>The peer has stopped, so it cannot hear of any commit.</summary>
+    public void FailAll(Exception cause)
     {
-        if (host.HasFile && memory.Unsent is { } pack && pack.LastLeftAt != _packLeftAt)
-            (pack.CommitGroup, _packLeftAt) = (host.Backlog.Publishers, pack.LastLeftAt);
+        foreach (var waiting in _waiting.Values)
+            waiting.End(cause);
 
-        var bytes = news.Envelopes.Sum(static each => (long)each.Entry.Bytes.Length);
-        host.Backlog.Add(bytes);
-        host.Actor.Tell(new LogActor.Turned(_published.ConvertAll<DiskWait>(each => WaitOf(each.Publication, each.Message, sentTo)), news, bytes));
-        _published.Clear();
+        _waiting.Clear();
     }
 
-    /// <summary>Replay brings the messages of others that a slow log has missed. Nobody else may have this peer's own.</summary>
-    private LogNews DropOthers(LogNews news)
+    private sealed record Waiting(Publication Publication, EnvelopeBody Message)
     {
-        var own = news.Envelopes.Where(each => each.Entry.Envelopes().First().OpenAll()[0].Origin == host.Context.Self.Id).ToArray();
-        host.Backlog.CountDropped(news.Envelopes.Count - own.Length);
-        return news with { Envelopes = own };
-    }
+        public int SentTo { get; set; }
 
-    private PublisherWait WaitOf(Publication publication, EnvelopeBody message, int sentTo) =>
-        new(publication, message, sentTo, host, publication.OnDisk is { } wanted ? host.Now + wanted.Limit : Instant.Never);
-
-    private void Start()
-    {
-        if (_feed is null)
-            Tell(StartActor().Take(), sentTo: 0);
-    }
-
-    private LogFeed StartActor()
-    {
-        host.StartActor();
-        _feed = new LogFeed(memory, host.PeerNow, host.Offset);
-        foreach (var contact in _links)
-            OnLinkChanged(contact.Id);
-
-        return _feed;
-    }
-
-    private sealed record PublisherWait(Publication Publication, EnvelopeBody Message, int SentTo, LogHost Host, Instant Deadline)
-        : DiskWait(StreamId.Of(Message.Origin, Message.Incarnation), Message.Sequence, Publication.OnDisk?.Copies ?? 1, Deadline)
-    {
-        public override void End(Exception? failure)
+        public void End(Exception? failure)
         {
-            Host.Backlog.RemovePublisher();
             if (failure is null)
                 Publication.Succeed(Message, SentTo);
+            else if (failure is IOException)
+                Publication.Fail(new LogFileException($"The message was sent, but would not survive a crash. {failure.Message}", failure));
             else
-                Publication.Fail(failure is IOException ? new LogFileException($"The message was sent, but would not survive a crash. {failure.Message}", failure) : failure);
+                Publication.Fail(failure);
         }
     }
 }

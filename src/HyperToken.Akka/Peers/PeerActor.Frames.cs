@@ -3,7 +3,6 @@ using HyperToken.Metrics;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
-using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Peers;
@@ -41,10 +40,8 @@ internal sealed partial class PeerActor
                 error = verdict == FrameVerdict.Forged ? FrameError.Forged : FrameError.Malformed;
             else if (frame is BroadcastFrame broadcast)
                 _blueprint.Observer?.ReportReceived(broadcast, verdict == FrameVerdict.DuplicatePayload);
-            else if (frame is LogFrame log)
-                _blueprint.Memory.Log.OnFrame(link, log, bytes.Length);
-            else if (frame is SessionFrame session)
-                _blueprint.Memory.Topics.OnFrame(link, session);
+            else if (frame is LogFrame or SessionFrame)
+                Parts.OnFrame(link, frame, bytes.Length);
         }
 
         if (error != FrameError.None)
@@ -68,9 +65,7 @@ internal sealed partial class PeerActor
         if (MessageTraces.AreWanted)
             MessageTraces.Received(body, hops, _peer.Self.Id.ShortId);
 
-        if (body is { Target: not null, Type: TopicMessage.MessageType, ClientId: null })
-            _blueprint.Memory.Topics.OnMessage(body);
-        else
+        if (!Parts.OnMessage(body))
             _application.Deliver(body, hops);
     }
 

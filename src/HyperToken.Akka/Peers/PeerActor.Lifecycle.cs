@@ -24,8 +24,7 @@ internal sealed partial class PeerActor
         _table = Context.Watch(Context.ActorOf(PropsOf<RoutingTableActor>(_blueprint, _book), "routing-table"));
         _transport = Context.Watch(Context.ActorOf(PropsOf<TransportActor>(_blueprint, _endpoint, _book), "transport"));
         _links = new PeerLinks(_blueprint, _book, _endpoint, _transport, this, HyperTokenExtension.For(Context.System).Limits, _log);
-        _blueprint.Memory.Log.OnPeerStarted(Self, _book);
-        _blueprint.Memory.Topics.Links = _book;
+        Parts.OnPeerStarted(_blueprint, Self, _book);
     }
 
     protected override void PreRestart(Exception reason, object message)
@@ -34,7 +33,7 @@ internal sealed partial class PeerActor
         _blueprint.Memory.Claims = _peer.KeptClaims;
         _blueprint.Memory.Subscribers.Flush();
         _application.FailAll(reason);
-        _blueprint.Memory.Log.OnPeerCrashed(PeerApplication.Failure(reason).Cause);
+        Parts.OnPeerCrashed(PeerApplication.Failure(reason).Cause);
         _departure.Fail(PeerApplication.Failure(reason));
         if (_blueprint.Network.TryFind(_blueprint.Self.Id, out var self))
             self.BeginRestart();
@@ -68,6 +67,7 @@ internal sealed partial class PeerActor
         var reason = $"Peer {_blueprint.Self.Id.ShortId} has stopped.";
         _blueprint.Memory.Publications.Close(reason);
         _publisher.Stop(new PeerUnavailableException(reason));
+        Parts.Log?.FailAll(new PeerUnavailableException($"The message may or may not arrive. {reason}"));
         _application.Stop();
         _blueprint.Network.Release(_blueprint.Self.Id);
         _blueprint.Memory.Stop();

@@ -1,10 +1,10 @@
 using Akka.Actor;
 using Akka.Event;
 using HyperToken.Overlay.Kademlia;
+using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
 using HyperToken.Storage;
-using HyperToken.Topics;
 
 namespace HyperToken.Peers;
 
@@ -122,8 +122,8 @@ internal sealed partial class PeerActor
         _peer.Neighbours.Role is { } role ? new RoleReport(role, _blueprint.Memory.Figures?.Score ?? 0) : null)
     {
         Time = _now,
-        Log = _blueprint.Memory.Log.Host.Report,
-        Topics = _blueprint.Memory.Topics.Host?.Report ?? TopicReport.Idle,
+        Log = Parts.Log?.Report ?? LogReport.Idle,
+        Topics = Parts.TopicReport,
         Uptime = _now - _blueprint.Memory.Started,
     };
 }

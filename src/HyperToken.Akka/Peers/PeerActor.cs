@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Components;
 using HyperToken.Links;
-using HyperToken.Log;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
@@ -97,11 +97,13 @@ internal sealed partial class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             case SendFrame send:
                 Send(send.To, send.Frame);
                 break;
-            case LogActor.SendFrame send:
-                _blueprint.Memory.Log.Send(send.To, send.Frame, _now);
+            case NodeMessages batch:
+                foreach (var signal in batch.Signals)
+                    Parts.Handle(signal, ActorRefs.Nobody, _now, this);
+
                 break;
-            case LogActor.IRequest request:
-                _blueprint.Memory.Log.Forward(request);
+            case NodeMessage single:
+                Parts.Handle(single.Signal, Sender, _now, this);
                 break;
             case SignalMessage { Signal: var signal }:
                 if (!IsFromAnEarlierLife(signal))
@@ -171,9 +173,11 @@ internal sealed partial class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         if (_departure.IsDue(_now, out var leaver))
             Leave(leaver);
 
-        _blueprint.Memory.Log.Flush(_peer.LastSentTo);
+        Parts.Flush(_peer.LastSentTo);
         _timer.Arm(Instant.Min(Instant.Min(_peer.NextDeadline, _publisher.NextDeadline), _departure.NextDeadline));
     }
+
+    private NodeParts Parts => _blueprint.Memory.Parts;
 
     private RoutingStrategy Strategy => _blueprint.Memory.IsAutomatic ? RoutingStrategy.Auto : _blueprint.Memory.Strategy;
 

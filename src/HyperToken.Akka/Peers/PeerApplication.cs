@@ -119,6 +119,7 @@ internal sealed class PeerApplication
                 Publish(new MembershipChanged(added.Contact, MembershipChange.ContactAdded));
                 break;
             case ContactEvicted evicted:
+                _memory.Parts.OnEvicted(evicted.Contact.Id);
                 Publish(new MembershipChanged(evicted.Contact, MembershipChange.ContactEvicted));
                 break;
             case LinkOpened opened:
@@ -198,8 +199,8 @@ internal sealed class PeerApplication
                 _memory.Strategy = _peer.Strategy;
                 caller.Tell(PeerRequests.Done.Instance);
                 return true;
-            case PeerRequests.Recall:
-                caller.Tell(new PeerRequests.RecentBroadcasts(_memory.Messages.RecentInPacks()));
+            case PeerRequests.StartTopics:
+                caller.Tell(_memory.Parts.StartTopics());
                 return true;
             case PeerRequests.AwaitStart:
                 caller.Tell(PeerRequests.Done.Instance);

@@ -1,6 +1,6 @@
+using HyperToken.Components;
 using HyperToken.Configuration;
 using HyperToken.Links;
-using HyperToken.Log;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
@@ -28,10 +28,11 @@ internal sealed class PeerMemory
     private volatile RoleFigures? _figures;
     private volatile RoutingStrategy _strategy;
     private volatile bool _isAutomatic;
+    private volatile TopicsHandle? _topics;
     private ulong _roleLives;
     private ulong _incarnation = NextByClock;
 
-    public PeerMemory(Contact self, HyperTokenSettings settings, LogHost log)
+    public PeerMemory(Contact self, HyperTokenSettings settings, NodeParts parts)
     {
         _self = self;
         _strategy = settings.Peer.Strategy;
@@ -40,7 +41,7 @@ internal sealed class PeerMemory
         Seen = new SeenCache(settings.Peer.Broadcast.SeenWindow, settings.Peer.Broadcast.SeenCapacity);
         Messages = new MessageMemory(settings.Peer.Broadcast.Repair);
         Publications = new PublishQueue(settings.Publish);
-        Log = new PeerLog(log, Messages);
+        Parts = parts;
     }
 
     /// <summary>For what has to grow over restarts of the process: microseconds, so that it does not get there by counting.</summary>
@@ -113,11 +114,15 @@ internal sealed class PeerMemory
     /// <summary>The messages that wait to be broadcast.</summary>
     public PublishQueue Publications { get; }
 
-    /// <summary>The way to the peer's log.</summary>
-    public PeerLog Log { get; }
+    /// <summary>The way to the peer's log and its topics. For the peer's actor alone.</summary>
+    public NodeParts Parts { get; }
 
-    /// <summary>The way to the peer's topics.</summary>
-    public PeerTopics Topics { get; } = new();
+    /// <summary>The application's way to the topics, or null until they have started.</summary>
+    public TopicsHandle? Topics
+    {
+        get => _topics;
+        set => _topics = value;
+    }
 
     /// <summary>Cancelled once the peer has stopped for good: nobody has to wait for its answers any more.</summary>
     public CancellationToken Stopped => _stopped.Token;

@@ -3,7 +3,6 @@ using Akka.Event;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Strategy;
-using Envelope = HyperToken.Overlay.Broadcast.Envelope;
 
 namespace HyperToken.Peers;
 
@@ -31,14 +30,11 @@ internal static class PeerRequests
         public static readonly SendPack Instance = new();
     }
 
-    /// <summary>Answered with <see cref="RecentBroadcasts"/>.</summary>
-    internal sealed record Recall : INoSerializationVerificationNeeded
+    /// <summary>Answered with <see cref="Topics.TopicsHandle"/>.</summary>
+    internal sealed record StartTopics : INoSerializationVerificationNeeded
     {
-        public static readonly Recall Instance = new();
+        public static readonly StartTopics Instance = new();
     }
-
-    /// <summary>The broadcasts that the peer still keeps for others, in the order of their arrival.</summary>
-    internal sealed record RecentBroadcasts(IReadOnlyList<Envelope> Envelopes) : INoSerializationVerificationNeeded;
 
     /// <summary>Answered with <see cref="Overlay.Peer.SendCompleted"/>.</summary>
     internal sealed record Send(PeerId Target, string Type, ReadOnlyMemory<byte> Payload, string? ClientId = null) : INoSerializationVerificationNeeded;

@@ -1,6 +1,6 @@
-using Akka.Actor;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Wiring;
 using HyperToken.Peers;
 
 namespace HyperToken.Publishing;
@@ -21,8 +21,8 @@ internal abstract class Publication(string type, ReadOnlyMemory<byte> payload)
     /// </summary>
     public bool IsPatient { get; set; }
 
-    /// <summary>An actor, and what it is told once the message is published, in order with the broadcasts that arrive from others.</summary>
-    public (IActorRef Actor, object Message)? Echo { get; set; }
+    /// <summary>The signal that the topics get once the message is published, in order with the broadcasts that arrive from others.</summary>
+    public NodeSignal? Echo { get; set; }
 
     /// <summary>How many log files the caller waits for, and how long. If null, it waits only for this peer's own, if there is one.</summary>
     public (int Copies, TimeSpan Limit)? OnDisk { get; init; }

@@ -1,6 +1,8 @@
 using Akka.Actor;
 using Akka.Event;
+using HyperToken.Components;
 using HyperToken.Links;
+using HyperToken.Log;
 using HyperToken.Metrics;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
@@ -20,6 +22,7 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
     : IPeerOutput
 {
     private readonly PublishQueue _queue = blueprint.Memory.Publications;
+    private readonly NodeParts _parts = blueprint.Memory.Parts;
     private readonly Dictionary<MessageId, AcknowledgedPublication> _acknowledged = [];
     private readonly Dictionary<MessageId, ProgressReports> _progress = [];
     private PackStream? _stream = new(self, blueprint.Clock, blueprint.Materializer);
@@ -38,7 +41,7 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
     public Instant NextDeadline => _lastNotice is PackStream.Demand ? peer.PackDueAt : Instant.Never;
 
     private bool HasRoom =>
-        peer.OwnUnacknowledged < blueprint.Settings.Publish.MaxUnacknowledged && peer.HasRoomToPack && blueprint.Memory.Log.Host.Backlog.MayPublish();
+        peer.OwnUnacknowledged < blueprint.Settings.Publish.MaxUnacknowledged && peer.HasRoomToPack && _parts.Log?.Gateway.MayPublish != false;
 
     public void QueueFilled() => _isQueueEmpty = false;
 
@@ -91,6 +94,7 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
             peer.SendPack(now, this);
 
         _pack.SentTo = peer.LastSentTo;
+        _parts.SendSignals();
         if (_pack.Copies.Count > 0)
         {
             _lastNotice = null;
@@ -126,7 +130,7 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
         }
 
         if (publication.Echo is { } echo)
-            echo.Actor.Tell(echo.Message);
+            _parts.TellTopics(echo);
         else if (publication.ClientId is null)
             blueprint.Memory.Subscribers.TellOwn(publication.Type, publication.Payload);
     }
@@ -134,8 +138,11 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
     private void PublishPacked(Publication publication, Instant now)
     {
         var message = peer.BroadcastPacked(publication.Type, publication.Payload, publication.ClientId, now, this);
-        if (!blueprint.Memory.Log.TryAwaitDisk(publication, message))
+        if (PeerLog.IsAwaitedBy(publication, blueprint.Settings.Peer.HasLogFile))
+            _parts.StartLog().AwaitDisk(publication, message);
+        else
             _pack.AddCaller(publication, message);
+
         if (MessageTraces.AreWanted)
             MessageTraces.Published(message.Id, message.Type, peer.Self.Id.ShortId);
 

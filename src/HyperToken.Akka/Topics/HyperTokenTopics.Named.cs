@@ -1,7 +1,5 @@
-using System.Text;
 using Akka.Actor;
 using HyperToken.Log;
-using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Topics;
 
@@ -37,7 +35,7 @@ public sealed partial class HyperTokenTopics
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         ArgumentException.ThrowIfNullOrEmpty(name);
-        return Peer.StopSubscriptionsAsync(subscription => subscription.Key == new SubscriptionKey(topic, name));
+        return Peer.StopSubscriptionsAsync(new StopSubscriptions(new SubscriptionKey(topic, name)));
     }
 
     /// <summary>
@@ -59,12 +57,6 @@ public sealed partial class HyperTokenTopics
     /// <summary>Takes a member out of its group. It waits up to 3 seconds for open confirmations, and then gives those objects to other members.</summary>
     public Task UnsubscribeGroupAsync(string topic, string group, IActorRef member) => RemoveAsync(Group(topic, group), member);
 
-    internal IMessageFilter FilterOf(string topic)
-    {
-        LogSubscriber.CheckName(topic, nameof(topic));
-        return new TopicFilter(topic, _host);
-    }
-
     private static Registration Group(string topic, string group)
     {
         LogSubscriber.CheckName(topic, nameof(topic));
@@ -83,24 +75,7 @@ public sealed partial class HyperTokenTopics
     private LogSubscriber SubscriberOf(string topic, string name, IActorRef subscriber)
     {
         LogSubscriber.CheckName(name, nameof(name));
-        return new LogSubscriber(Peer, FilterOf(topic), name, Local(subscriber, nameof(subscriber)), isStream: false);
-    }
-
-    /// <summary>Chooses the objects of one topic for a named subscription, and has publishers broadcast them.</summary>
-    private sealed class TopicFilter(string topic, TopicHost host) : IMessageFilter
-    {
-        private readonly byte[] _name = Encoding.UTF8.GetBytes(topic);
-
-        public string Topic => topic;
-
-        public bool Wants(EnvelopeBody message) => TopicMessage.IsOf(_name, message);
-
-        public Task RegisterAsync(string name, LogSubscriber subscriber) => host.Peer.Memory.Topics.AskUnlessStoppedAsync(Change(name, subscriber, runs: true), extraWait: default);
-
-        public void Unregister(string name, LogSubscriber subscriber) => host.Actor.Tell(Change(name, subscriber, runs: false), ActorRefs.Nobody);
-
-        public (object Content, IActorRef? Sender)? Read(EnvelopeBody message) => TopicMessage.TryRead(message) is { } written ? host.Reader.Read(written) : null;
-
-        private TopicActor.NamedChanged Change(string name, LogSubscriber subscriber, bool runs) => new(new Registration(RegistrationKind.Named, topic, name), subscriber, runs);
+        LogSubscriber.CheckName(topic, nameof(topic));
+        return new LogSubscriber(Peer, Handle, new SubscriptionKey(topic, name), Local(subscriber, nameof(subscriber)), isStream: false);
     }
 }

@@ -2,6 +2,7 @@ using Akka.Actor;
 using HyperToken.Metrics;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Wiring;
 using HyperToken.Publishing;
 
 namespace HyperToken.Topics;
@@ -74,11 +75,11 @@ public sealed partial class HyperTokenTopics
     /// <summary>Sends an object only to the nodes that listen. The task ends with their number.</summary>
     internal Task<int> RouteAsync(TopicRoute route, string name, object message, IActorRef? sender)
     {
-        if (route is TopicRoute.Topic or TopicRoute.TopicIfHeard && _host.Router.HasOverflowed)
+        if (route is TopicRoute.Topic or TopicRoute.TopicIfHeard && Handle.Overflowed.IsCompleted)
             return PublishToAllAsync();
 
         using var span = MessageTraces.StartPublish(name, Peer.Id);
-        return QueueAsync(new RoutedPublication(route, name, message, sender, _host.Writer.Write(name, message, sender, isSelective: true)));
+        return QueueAsync(new RoutedPublication(route, name, message, sender, Handle.Writer.Write(name, message, sender, isSelective: true)));
 
         async Task<int> PublishToAllAsync()
         {
@@ -93,7 +94,7 @@ public sealed partial class HyperTokenTopics
         for (var i = 0; i < patterns.Count; i++)
         {
             if (TopicPattern.Matches(patterns[i], topic))
-                return !_host.Router.HasOverflowed;
+                return !Handle.Overflowed.IsCompleted;
         }
 
         return false;
@@ -104,8 +105,9 @@ public sealed partial class HyperTokenTopics
     {
         using var span = MessageTraces.StartPublish(topic, Peer.Id);
         var isSelective = IsSelective(topic);
-        var broadcast = publicationOf(_host.Writer.Write(topic, message, sender, isSelective));
-        (broadcast.IsPatient, broadcast.Echo) = (isSelective, isSelective ? null : (Actor, new TopicActor.Published(topic, message, sender)));
+        var broadcast = publicationOf(Handle.Writer.Write(topic, message, sender, isSelective));
+        broadcast.IsPatient = isSelective;
+        broadcast.Echo = isSelective ? null : new OwnObjectBroadcast(topic, new HostRef(new OwnObject(message, sender)));
         return isSelective ? RouteFirstAsync() : Peer.PublishAsync(broadcast);
 
         async Task<TResult> RouteFirstAsync()
@@ -120,7 +122,7 @@ public sealed partial class HyperTokenTopics
         if (OwnMessages.RefusalOf(publication.Payload, Peer.Settings.Peer.Broadcast.MaxPayloadBytes) is { } refusal)
             publication.Fail(refusal);
         else
-            _host.Queue.Add(publication);
+            Handle.Queue.Add(publication);
 
         return publication.Task;
     }

@@ -1,5 +1,7 @@
 using Akka.Actor;
+using HyperToken.Components;
 using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Wiring;
 using HyperToken.Peers;
 
 namespace HyperToken.Topics;
@@ -18,17 +20,17 @@ namespace HyperToken.Topics;
 /// </code></example>
 public sealed partial class HyperTokenTopics : ITopics
 {
-    private readonly TopicHost _host;
-
-    private HyperTokenTopics(TopicHost host) => _host = host;
+    private HyperTokenTopics(HyperTokenPeer peer, TopicsHandle handle) => (Peer, Handle) = (peer, handle);
 
     /// <summary>How many objects arrived that no serializer of this node could read. The log and a metric name their types.</summary>
-    public long Unreadable => _host.Reader.UnreadableByType.Sum(each => each.Value);
+    public long Unreadable => Handle.Reader.UnreadableByType.Sum(each => each.Value);
 
     /// <summary>Delivers the objects.</summary>
-    internal IActorRef Actor => _host.Actor;
+    internal IActorRef Actor => Handle.Actor;
 
-    internal HyperTokenPeer Peer => _host.Peer;
+    internal HyperTokenPeer Peer { get; }
+
+    internal TopicsHandle Handle { get; }
 
     /// <summary>Starts the topics of a peer. They stop when the peer stops.</summary>
     /// <param name="peer">The peer that connects this node to the others.</param>
@@ -36,7 +38,11 @@ public sealed partial class HyperTokenTopics : ITopics
     public static async Task<HyperTokenTopics> StartAsync(HyperTokenPeer peer)
     {
         ArgumentNullException.ThrowIfNull(peer);
-        return new HyperTokenTopics(await peer.Memory.Topics.StartAsync().ConfigureAwait(false));
+        if (!TopicsHandle.IsPrivate(peer.Contact, peer.Settings))
+            throw new InvalidOperationException("Topics create objects from what other peers send. Set hypertoken.network-secret or hypertoken.allowed-peers, so that strangers cannot send any.");
+
+        var handle = peer.Memory.Topics ?? await peer.AskAsync<TopicsHandle>(peer.Actor, PeerRequests.StartTopics.Instance).ConfigureAwait(false);
+        return new HyperTokenTopics(peer, handle);
     }
 
     /// <summary>Has an actor get every object that is published to a topic from now on, by this node or another. It ends when the actor stops.</summary>
@@ -48,7 +54,7 @@ public sealed partial class HyperTokenTopics : ITopics
     /// own start, and none of selective topics.
     /// </param>
     public void Subscribe(string topic, IActorRef subscriber, TopicDelivery delivery = TopicDelivery.InOrder, bool withRecent = false) =>
-        Tell(SubscriptionOf(Topic(topic), subscriber) with { Delivery = delivery, WithRecent = withRecent });
+        Tell(SubscriptionOf(Topic(topic), subscriber) with { IsAtOnce = delivery == TopicDelivery.AtOnce, WithRecent = withRecent });
 
     /// <summary>Does the same as <see cref="Subscribe"/>. The task ends when the subscription has begun.</summary>
     /// <param name="topic">The topic.</param>
@@ -62,13 +68,13 @@ public sealed partial class HyperTokenTopics : ITopics
 
     /// <summary>Does the same as <see cref="Subscribe"/>. The task ends when the subscription has begun.</summary>
     public Task SubscribeAsync(string topic, IActorRef subscriber, TopicDelivery delivery, bool withRecent) =>
-        RequestAsync(SubscriptionOf(Topic(topic), subscriber) with { Delivery = delivery, WithRecent = withRecent });
+        RequestAsync(SubscriptionOf(Topic(topic), subscriber) with { IsAtOnce = delivery == TopicDelivery.AtOnce, WithRecent = withRecent });
 
     /// <summary>Ends a subscription.</summary>
     public void Unsubscribe(string topic, IActorRef subscriber)
     {
         ArgumentNullException.ThrowIfNull(subscriber);
-        Tell(new TopicActor.Unsubscribe(Topic(topic), subscriber));
+        Tell(new RemoveSubscriber(Topic(topic), new HostRef(subscriber)));
     }
 
     /// <summary>Ends a subscription. The task ends when nothing more will come.</summary>
@@ -90,25 +96,25 @@ public sealed partial class HyperTokenTopics : ITopics
 
     /// <summary>Lists who subscribes to a topic, on all nodes. The first call on a node takes a moment, and has all nodes share their subscriptions from then on.</summary>
     public async Task<IReadOnlyList<TopicSubscribers>> SubscribersAsync(string topic) =>
-        [.. (await _host.ListAsync(new TopicActor.ListListeners(Topic(topic).Name)).ConfigureAwait(false)).Select(each => each.ToSubscribers())];
+        [.. (await ListenersAsync(new ListListeners(Topic(topic).Name)).ConfigureAwait(false)).Select(TopicSubscribers.Of)];
 
-    /// <summary>Lists who listens to anything, on all nodes.</summary>
-    internal Task<ListenerInfo[]> ListenersAsync() => _host.ListAsync(new TopicActor.ListListeners(Topic: null));
+    internal Task<ListenerInfo[]> ListenersAsync(ListListeners which) => Peer.AskAsync<ListenerInfo[]>(Actor, new NodeMessage(which));
 
-    /// <param name="request">A request of <see cref="TopicActor"/>.</param>
+    /// <param name="request">The request.</param>
     /// <param name="extraWait">How long the actor itself may have to wait for others before it answers.</param>
-    private Task RequestAsync(object request, TimeSpan extraWait = default) => Peer.AskAsync<PeerRequests.Done>(Actor, request, extraWait);
+    private Task RequestAsync(TopicRequest request, TimeSpan extraWait = default) =>
+        Peer.AskAsync<PeerRequests.Done>(Actor, new NodeMessage(request), extraWait);
 
     internal Task RemoveAsync(Registration from, IActorRef subscriber)
     {
         ArgumentNullException.ThrowIfNull(subscriber);
-        return Peer.Memory.Topics.AskUnlessStoppedAsync(new TopicActor.Unsubscribe(from, subscriber), extraWait: default);
+        return Peer.AskUnlessStoppedAsync(Actor, new RemoveSubscriber(from, new HostRef(subscriber)));
     }
 
-    private static TopicActor.Subscribe SubscriptionOf(Registration to, IActorRef subscriber)
+    private static AddSubscriber SubscriptionOf(Registration to, IActorRef subscriber)
     {
         ArgumentNullException.ThrowIfNull(subscriber);
-        return new TopicActor.Subscribe(to, subscriber);
+        return new AddSubscriber(to, new HostRef(subscriber));
     }
 
     private static Registration Topic(string topic)
@@ -125,7 +131,7 @@ public sealed partial class HyperTokenTopics : ITopics
             : throw new ArgumentException($"'{pattern}' is no pattern. A pattern has {TopicPattern.Form}.", nameof(pattern));
     }
 
-    internal void Tell(object request) => Actor.Tell(request, ActorRefs.Nobody);
+    private void Tell(TopicRequest request) => Handle.Tell(request);
 }
 
 /// <summary>When a subscriber gets a message.</summary>

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Wiring;
 using HyperToken.Publishing;
 
 namespace HyperToken.Topics;
@@ -14,39 +15,17 @@ namespace HyperToken.Topics;
 internal sealed class RoutedPublication(TopicRoute route, string name, object message, IActorRef? sender, ReadOnlyMemory<byte> payload)
     : Publication<int>(TopicMessage.MessageType, payload)
 {
-    private int _receivers;
-
     /// <summary>Its broadcast, if the caller needs one whoever listens.</summary>
     public Publication? Broadcast { get; init; }
 
+    public RoutedObject Routed => new(route, name, Payload, new HostRef(new OwnObject(message, sender)), IsBroadcastAnyway: Broadcast is not null);
+
+    /// <summary>The number of nodes that get it, once it is routed.</summary>
+    public int Receivers { get; set; }
+
     public override void Succeed(EnvelopeBody message, int sentTo) => Succeed();
 
-    /// <summary>Gives the object to the router and to this node's actors. Call it in the topics' actor.</summary>
-    public void Send(TopicHost host)
-    {
-        if (route == TopicRoute.Topic || (route == TopicRoute.TopicIfHeard && host.Router.IsHeard(name)))
-        {
-            Publish(host);
-            return;
-        }
-
-        if (route != TopicRoute.TopicIfHeard)
-            _receivers = host.Router.Send(route, name, Payload, (to, isForAll) => host.Subscriptions.Tell(to, message, sender, isForAll));
-
-        Succeed();
-    }
-
-    private void Publish(TopicHost host)
-    {
-        var (others, needsBroadcast) = host.Router.Publish(name, Payload, isBroadcastAnyway: Broadcast is not null);
-        _receivers = others + (host.Subscriptions.Tell(name, message, sender, delivery: null) || needsBroadcast ? 1 : 0);
-        if (needsBroadcast)
-            host.Peer.Publish(Broadcast ?? new SelectiveBroadcast(Payload, this) { OnDisk = host.Peer.Log.HasFile ? (1, TimeSpan.FromHours(1)) : null });
-        if (!needsBroadcast || Broadcast is not null)
-            Succeed();
-    }
-
-    private void Succeed() => Result.TrySetResult(_receivers);
+    public void Succeed() => Result.TrySetResult(Receivers);
 }
 
 /// <summary>The broadcast of an object of a selective topic, for logs and older peers.</summary>

@@ -1,154 +1,178 @@
 using Akka.Actor;
+using Akka.Dispatch;
 using Google.Protobuf;
+using HyperToken.Components;
+using HyperToken.Configuration;
+using HyperToken.Links;
 using HyperToken.Log;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
-using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Wiring;
 using HyperToken.Peers;
 using HyperToken.Publishing;
 
 namespace HyperToken.Topics;
 
-/// <summary>Owns a peer's <see cref="TopicRouter"/> and its subscribers over crashes of the <see cref="TopicActor"/>, and does for it what needs I/O.</summary>
-internal sealed class TopicHost : ITopicOutput
+/// <summary>Owns a peer's <see cref="TopicComponent"/>. It feeds that the objects that wait, and sends its packets and broadcasts.</summary>
+internal sealed class TopicHost : ComponentHost
 {
-    private readonly PeerTopics _topics;
-    private readonly HashSet<PeerId> _dialled = [];
+    /// <summary>The most objects to route in one turn.</summary>
+    private const int MaxBatch = 1024;
 
-    private TopicHost(HyperTokenPeer peer)
+    private readonly TopicContext _context;
+    private readonly TopicComponent _topics;
+    private readonly TopicDeliverer _deliverer;
+    private readonly PublishQueue _queue;
+    private readonly PublishQueue _broadcasts;
+    private readonly TaskCompletionSource _overflowed = new();
+    private readonly bool _hasFile;
+    private readonly bool _hasSelectiveTopics;
+    private bool _hasMoreToRoute;
+
+    /// <summary>
+    /// How many objects waited when the turn was queued. Later ones may belong after a request that is still in the mailbox, such as the
+    /// subscription of their own publisher.
+    /// </summary>
+    private int _objectsOfTurn;
+
+    private TopicHost(HyperTokenExtension extension, Contact self, HyperTokenSettings settings, LogHandle log, PublishQueue broadcasts)
+        : base(extension, "topics")
     {
-        (Peer, _topics) = (peer, peer.Memory.Topics);
-        var log = peer.Log.Context.Settings;
-        var self = new TopicNode(peer.Id, session: null)
+        var node = new TopicNode(self.Id, session: null)
         {
             Life = PeerMemory.NextByClock,
-            Name = log.NodeName.Length > 0 ? log.NodeName : peer.Id.ShortId,
-            Member = peer.Log.Cluster?.Self ?? "",
+            Name = log.Settings.NodeName.Length > 0 ? log.Settings.NodeName : self.Id.ShortId,
+            Member = log.Cluster?.Self ?? "",
         };
-        Context = new TopicContext(peer.Contact, self, peer.Settings.Peer, log, this) { Now = Clock.Now };
-        Router = new TopicRouter(Context);
-        Router.Register(new Registration(RegistrationKind.File, Registry.AllTopics), peer.Log.HasFile ? 1 : 0);
-        Reader = new TopicReader((ExtendedActorSystem)peer.Extension.System);
-        Writer = new TopicWriter((ExtendedActorSystem)peer.Extension.System);
-        Subscriptions = new TopicSubscriptions(Router, Reader, peer.Id);
-        Queue = new PublishQueue(peer.Settings.Publish);
-        Queue.Pause(true);
-        StartedAt = Clock.Now;
+        (_broadcasts, _hasFile, _hasSelectiveTopics) = (broadcasts, log.HasFile, settings.SelectiveTopics.Count > 0);
+        _context = new TopicContext(self, node, settings.Peer, log.Settings, this) { Now = Clock.Now, MaxLinks = settings.MaxLinks };
+        _deliverer = new TopicDeliverer(new TopicReader((ExtendedActorSystem)extension.System), self.Id);
+        _topics = new TopicComponent(_context, _deliverer, log.HasFile);
+        _queue = new PublishQueue(settings.Publish);
+        _queue.Pause(true);
     }
 
-    public HyperTokenPeer Peer { get; }
+    public override Instant NextDeadline => _hasMoreToRoute ? Instant.Zero : base.NextDeadline;
 
-    public PeerClock Clock => Peer.Extension.Clock;
+    protected override INodeComponent Component => _topics;
 
-    public Instant StartedAt { get; }
-
-    public IActorRef Actor { get; set; } = ActorRefs.Nobody;
-
-    public TopicContext Context { get; }
-
-    public TopicRouter Router { get; }
-
-    public TopicSubscriptions Subscriptions { get; }
-
-    /// <summary>Subscriptions that begin when the peer has said which earlier messages it still keeps, and who waits for each.</summary>
-    public List<(TopicActor.Subscribe Request, IActorRef Caller)> Late { get; } = [];
-
-    /// <summary>The requests that go on when a condition holds, or at a deadline.</summary>
-    public List<(Func<bool> IsMet, Instant Deadline, Action Then)> Waits { get; } = [];
-
-    /// <summary>The named subscriptions that run. One that replaces another begins before that ends.</summary>
-    public HashSet<(Registration Registration, LogSubscriber Subscriber)> Named { get; } = [];
-
-    public TopicReader Reader { get; }
-
-    public TopicWriter Writer { get; }
-
-    /// <summary>The objects that wait for the router. It is paused until that knows who listens.</summary>
-    public PublishQueue Queue { get; }
-
-    public TopicReport Report => new(Context.Counters with { }, Reader.UnreadableByType);
-
-    public static async Task<TopicHost> StartAsync(HyperTokenPeer peer)
+    /// <summary>Starts the topics of a peer. The last argument is the inlet for that peer's broadcasts.</summary>
+    public static TopicsHandle Start(
+        HyperTokenExtension extension, Contact self, HyperTokenSettings settings, LogHandle log, IActorRef peer, PublishQueue broadcasts)
     {
-        var host = new TopicHost(peer);
-        host.Actor = await peer.StartCompanionAsync(Props.Create<TopicActor>(host).WithDeploy(Deploy.Local), "topics", new Interest(WantsBatches: true)).ConfigureAwait(false);
-        return host;
+        var host = new TopicHost(extension, self, settings, log, broadcasts);
+        host.Outbox.Add(NodePart.Peer, peer);
+        var actor = ComponentActor.Start(host, extension.System, $"topics-{self.Id.ShortId}", Dispatchers.DefaultDispatcherId);
+        var writer = new TopicWriter((ExtendedActorSystem)extension.System);
+        return new TopicsHandle(actor, host._queue, host._deliverer.Reader, writer, host._overflowed.Task);
     }
 
-    /// <summary>Lists listeners for the application. Any thread may call it.</summary>
-    public async Task<ListenerInfo[]> ListAsync(TopicActor.ListListeners which) =>
-        [.. ListenerInfo.Summarize(await Peer.AskAsync<ListenerInfo[]>(Actor, which).ConfigureAwait(false))];
-
-    /// <summary>Tells the router of the peer's neighbours and of its cluster.</summary>
-    public void LookAround()
+    public override void OnStarted(IActorContext actor)
     {
-        _dialled.Clear();
-        Router.ForgetOlderPeers(id => _topics.Links.Find(id)?.KnowsSessions ?? !Peer.Memory.Table.Contains(id));
-        foreach (var neighbour in _topics.Links)
-            OnNeighbour(neighbour.Id, isNewLink: false);
-
-        var members = Peer.Log.Cluster?.OtherMembers();
-        if (members is not null)
-            Router.OnMembers([.. members]);
-        if (Peer.Log.Cluster is null || (members is not null && !Peer.Memory.Publications.IsPaused))
-            Router.OnJoined(expectsOthers: members?.Count > 0);
+        base.OnStarted(actor);
+        _deliverer.Topics = actor.Self;
+        if (!_queue.TrySleep(actor.Self) || _hasSelectiveTopics)
+            _topics.Handle(new StartRouter(), Clock.Now);
     }
 
-    public void OnNeighbour(PeerId id, bool isNewLink)
+    public override void Handle(NodeSignal signal, Instant now)
     {
-        var link = _topics.Links.Find(id);
-        if (link is { KnowsSessions: true })
-            Router.OnNeighbour(id, isNewLink);
-        else if (link is not null)
-            Router.OnOlderNeighbour(id);
+        if (signal is AddSubscriber { Subscriber.Target: IActorRef subscriber })
+            Actor.Watch(subscriber);
+
+        base.Handle(signal, now);
     }
 
-    public void Send(PeerId to, SessionPacket packet)
+    public override bool TryReceive(object message, IActorRef sender, Instant now)
     {
-        var links = _topics.Links;
-        if (links.Find(to) is not { KnowsSessions: true } link || !_topics.MayCarryPackets(link) || !links.TrySend(to, new SessionFrame(packet), Context.Now))
-            Peer.Actor.Tell(new PeerRequests.Send(to, TopicMessage.MessageType, packet.ToByteArray()), ActorRefs.Nobody);
+        switch (message)
+        {
+            case PublishQueue.Filled:
+                _topics.Handle(new StartRouter(), now);
+                return true;
+            case Terminated { ActorRef: var stopped }:
+                _topics.Handle(new RemoveStopped(new HostRef(stopped)), now);
+                return true;
+            case AcknowledgedRequest acknowledged:
+                Handle(acknowledged.Request, now);
+                acknowledged.Receiver.Tell(acknowledged.Acknowledgement, acknowledged.Sender);
+                return true;
+            default:
+                return false;
+        }
     }
 
-    /// <summary>Beyond the peer's limit, each new link would close another one.</summary>
-    public void Connect(Contact to)
+    public override void OnTurnQueued() => _objectsOfTurn = Math.Min(_queue.Count, MaxBatch);
+
+    public override void Advance(Instant now)
     {
-        if (_topics.Links.Find(to.Id) is null && to.IsDialable && _topics.Links.Count < Peer.Settings.MaxLinks && _dialled.Add(to.Id))
-            Peer.Log.Connect(to);
+        for (; _objectsOfTurn > 0 && _topics.HasRoom && _queue.TryTake(Actor.Self, out var next); _objectsOfTurn--)
+            Route((RoutedPublication)next, now);
+
+        _topics.ObjectsWait = _queue.Count > 0;
+        base.Advance(now);
+        if (_topics.HasOverflowed)
+            _overflowed.TrySetResult();
+        if (_topics.HasLeft)
+            _queue.Close("The peer has left its network, so nobody would get the message.");
+        else if (_queue.IsPaused && _topics.KnowsListeners)
+            _queue.Pause(false);
+
+        _queue.SetHeldBack(!_topics.HasRoom);
+        _hasMoreToRoute = !_queue.TrySleep(Actor.Self) && !_queue.IsPaused && _topics.HasRoom;
     }
 
-    public void Broadcast(ReadOnlyMemory<byte> payload) => Peer.Publish(new SelectiveBroadcast(payload, caller: null));
-
-    public void Deliver(TopicMessage message) => Subscriptions.Deliver(message, delivery: null);
-
-    public void Deliver(TopicMessage message, Registration to, bool isForAll) => Subscriptions.Deliver(message, to, isForAll);
-
-    public void Deliver(TopicMessage message, OpenTask task, bool mayBeRepeated)
+    public override void Signal(NodeSignal signal)
     {
-        var actor = Actor;
-        Subscriptions.Deliver(message, task.Member, mayBeRepeated, () => actor.Tell(new TopicActor.Confirmed(task), ActorRefs.NoSender));
+        switch (signal)
+        {
+            case SendPacket send:
+                Send(send);
+                break;
+            case BroadcastObject broadcast:
+                Broadcast(new SelectiveBroadcast(broadcast.Payload, caller: null), broadcast);
+                break;
+            default:
+                base.Signal(signal);
+                break;
+        }
     }
 
-    public void StartSubscription(GroupDispatcher group, Instant since)
+    public override void Close() => _queue.Close($"Peer {_context.Self.Id.ShortId} has stopped.");
+
+    protected override NodeSignal Report() => new TopicsReported(_context.Counters with { });
+
+    private void Route(RoutedPublication publication, Instant now)
     {
-        var start = new ReaderStart(since + Peer.Log.Offset, since + Peer.Log.Offset);
-        Peer.Actor.Tell(new LogActor.Subscribe(new GroupFeed(group, this), start), ActorRefs.NoSender);
+        (publication.Receivers, var broadcast) = _topics.Route(publication.Routed, now);
+        if (broadcast is not null)
+        {
+            var own = publication.Broadcast
+                ?? new SelectiveBroadcast(broadcast.Payload, publication) { OnDisk = _hasFile ? (1, TimeSpan.FromHours(1)) : null };
+            Broadcast(own, broadcast);
+        }
+
+        if (broadcast is null || publication.Broadcast is not null)
+            publication.Succeed();
     }
 
-    public void StopSubscription(GroupDispatcher group) => Peer.Actor.Tell(new LogActor.Stop(each => each.Key == group.Key), ActorRefs.Nobody);
+    private void Broadcast(Publication publication, BroadcastObject broadcast)
+    {
+        publication.Echo = broadcast.Receipt;
+        _broadcasts.Add(publication);
+    }
 
-    public void WakeLog() => Peer.Log.Wake();
+    /// <summary>A packet goes straight to its link, without the peer's mailbox on the way.</summary>
+    private void Send(SendPacket send)
+    {
+        var frame = new SessionFrame(send.Packet);
+        if (send.Link.Target is not ILink { IsOpen: true } link || !link.TrySend(FrameCodec.Encode(frame) with { Decoded = frame }, _context.Now))
+            Peer.Tell(new PeerRequests.Send(send.To, TopicMessage.MessageType, send.Packet.ToByteArray()), ActorRefs.Nobody);
+    }
 
-    public void Warn(string subject, string message) => Peer.Extension.Limits.WarnOf($"topics {subject}", message);
-}
-
-/// <summary>The sums of a peer's topics since their start.</summary>
-/// <param name="Counters">Those of the router.</param>
-/// <param name="Unreadable">The objects that this node could not read, by type.</param>
-internal sealed record TopicReport(TopicCounters Counters, IReadOnlyList<KeyValuePair<string, long>> Unreadable)
-{
-    public static readonly TopicReport Idle = new(new TopicCounters(), []);
+    /// <summary>Adds a subscriber, and sends an acknowledgement before that gets its first object.</summary>
+    internal sealed record AcknowledgedRequest(AddSubscriber Request, object Acknowledgement, IActorRef Receiver, IActorRef Sender)
+        : INoSerializationVerificationNeeded;
 }

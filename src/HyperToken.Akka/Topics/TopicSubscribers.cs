@@ -17,21 +17,11 @@ public sealed record TopicSubscribers(string Node, PeerId Peer, int Count)
 
     /// <summary>The subscription's name, if it has one.</summary>
     public string? Name { get; init; }
-}
 
-/// <summary>A <see cref="Listener"/> as it was at one moment.</summary>
-internal sealed record ListenerInfo(PeerId Peer, string Node, Registration Registration, int Count)
-{
-    /// <summary>Leaves out what only the protocol needs, and counts the members of a group on one node together.</summary>
-    public static IEnumerable<ListenerInfo> Summarize(IEnumerable<ListenerInfo> listeners) => listeners
-        .Where(each => each.Registration.Kind is not (RegistrationKind.Dispatcher or RegistrationKind.File or RegistrationKind.OlderPeer))
-        .GroupBy(each => each with { Registration = each.Registration with { Member = 0 }, Count = 0 }, (same, all) => same with { Count = all.Sum(each => each.Count) })
-        .OrderBy(each => each.Registration.Name, StringComparer.Ordinal).ThenBy(each => each.Node, StringComparer.Ordinal);
-
-    public TopicSubscribers ToSubscribers() => new(Node, Peer, Count)
+    internal static TopicSubscribers Of(ListenerInfo listener) => new(listener.Node, listener.Peer, listener.Count)
     {
-        Pattern = Registration.Kind == RegistrationKind.Pattern ? Registration.Name : null,
-        Group = Registration.Kind is RegistrationKind.Member or RegistrationKind.Queue ? Registration.Label : null,
-        Name = Registration.Kind == RegistrationKind.Named ? Registration.Label : null,
+        Pattern = listener.Registration is { Kind: RegistrationKind.Pattern } pattern ? pattern.Name : null,
+        Group = listener.Registration is { Kind: RegistrationKind.Member or RegistrationKind.Queue } group ? group.Label : null,
+        Name = listener.Registration is { Kind: RegistrationKind.Named } named ? named.Label : null,
     };
 }

@@ -5,23 +5,21 @@ using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Records;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
 /// A peer's log: the broadcasts that it keeps, the named subscriptions that read them, and replay between peers. It runs beside
-/// <see cref="PeerComponent"/>, so that no broadcast waits for a disk. Inputs only note what has happened; the host calls
-/// <see cref="Advance"/> after one or many of them.
+/// <see cref="PeerComponent"/>, so that no broadcast waits for a disk.
 /// </summary>
-internal sealed class LogComponent
+internal sealed class LogComponent : INodeComponent
 {
-    public const int MaxSubscriptions = 256;
-
     /// <summary>A reader pauses after so many entries, so that a long replay holds up nothing else.</summary>
     public const int EntriesPerTurn = 64;
 
-    private static readonly TimeSpan BusyTick = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan IdleTick = TimeSpan.FromSeconds(1);
+    /// <summary>The time between two rounds of housekeeping, in which old things expire and partners are asked.</summary>
+    private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
 
     private readonly LogContext _context;
     private readonly StreamCatalog _catalog;
@@ -35,12 +33,15 @@ internal sealed class LogComponent
     private readonly PageFetcher _fetcher;
     private readonly CursorKeepers _keepers;
     private readonly LogReader? _filler;
-    private readonly List<LogReader> _readers = [];
-    private readonly Dictionary<SubscriptionKey, NamedSubscription> _subscriptions = [];
+    private readonly LogReaders _readers;
+    private readonly SubscriptionTable _subscriptions;
+    private readonly LogPartners _partners;
+    private readonly DiskCopies _copies;
 
     /// <summary>The latest question of each kind from each peer. Answers cost searches, so a flood of questions gets few.</summary>
     private readonly OrderedDictionary<(LogPeer From, LogMessage.SaysOneofCase Kind), LogMessage> _questions = [];
     private Instant _tickedAt;
+    private long _bytesRead;
 
     /// <exception cref="IOException">The store cannot be read.</exception>
     public LogComponent(LogContext context, ILogStore? store)
@@ -54,55 +55,113 @@ internal sealed class LogComponent
         if (context.ChecksSignatures)
             _signatures = new SignatureChecks(new ContactVerifier(new PeerCounters()), context.Peer.Signatures, new PeerCounters());
 
-        Partners = new LogPartners(context);
-        Copies = new DiskCopies(context, _catalog, _file, Partners, _requests);
-        _heads = new HeadExchange(context, _catalog, Partners, _requests, hasFile: store is not null);
-        _sender = new PageSender(context, _catalog, _local, Partners, _requests, MayPassOn);
-        _fetcher = new PageFetcher(context, _local, Partners, _requests, _signatures);
-        _keepers = new CursorKeepers(context, _file, Partners, _requests);
-        _catalog.Changed += stream => _readers.ForEach(reader => reader.Follow(stream));
-        _catalog.Forgotten += stream => _readers.ForEach(reader => reader.OnForgotten(stream));
+        _partners = new LogPartners(context);
+        _copies = new DiskCopies(context, _catalog, _file, _partners, _requests);
+        _heads = new HeadExchange(context, _catalog, _partners, _requests, hasFile: store is not null);
+        _sender = new PageSender(context, _catalog, _local, _partners, _requests, MayPassOn);
+        _fetcher = new PageFetcher(context, _local, _partners, _requests, _signatures);
+        _keepers = new CursorKeepers(context, _file, _partners, _requests);
+        _readers = new LogReaders(context, _catalog, _local, _partners, _fetcher, _chunks);
+        _subscriptions = new SubscriptionTable(context, _catalog, _keepers, _readers);
         if (store is null)
             return;
 
-        _filler = NewReader(new ReaderStart(Instant.Max(Instant.Zero, context.Now + -context.Settings.KeepFor), context.Now), onGap: static _ => { });
+        _filler = _readers.Open(new ReaderStart(Instant.Max(Instant.Zero, context.Now + -context.Settings.KeepFor), context.Now), onGap: static _ => { });
         foreach (var track in _filler.Tracks)
             track.MarkRead(track.Stream.Filled);
     }
 
-    /// <summary>Hears of links and members.</summary>
-    public LogPartners Partners { get; }
-
-    /// <summary>Accepts publishers that wait for disks.</summary>
-    public DiskCopies Copies { get; }
-
-    public IReadOnlyCollection<NamedSubscription> Subscriptions => _subscriptions.Values;
-
-    /// <summary>The time at which <see cref="Advance"/> has to be called next, unless an input comes before. It may have passed.</summary>
     public Instant NextDeadline { get; private set; }
 
     /// <summary>A log that only answers others needs no partners.</summary>
-    private bool NeedsPartners => _file is not null || _subscriptions.Count > 0 || _keepers.KeepsAny || Copies.NextDeadline != Instant.Never;
+    private bool NeedsPartners => _file is not null || _subscriptions.All.Count > 0 || _keepers.KeepsAny || _copies.NextDeadline != Instant.Never;
 
     /// <inheritdoc cref="LocalLog.ReadOwnRecent"/>
     public IReadOnlyCollection<LogEntry> ReadOwnRecent() => _local.ReadOwnRecent();
 
-    /// <summary>Begins a subscription, or gives it another subscriber.</summary>
-    /// <param name="key">Its name.</param>
-    /// <param name="start">Where it begins if it has no cursor.</param>
-    /// <param name="subscriber">The subscriber.</param>
-    /// <returns>False if there are <see cref="MaxSubscriptions"/> others.</returns>
-    public bool TrySubscribe(SubscriptionKey key, ReaderStart start, ILogSubscriber subscriber)
+    public void Handle(NodeSignal signal, Instant now)
     {
-        if (!_subscriptions.ContainsKey(key) && _subscriptions.Count < MaxSubscriptions)
-            _subscriptions.Add(key, new NamedSubscription(_context, key, start, _catalog, _keepers, NewReader));
+        (_context.Now, NextDeadline) = (now + _context.Offset, Instant.Zero);
+        _bytesRead += (signal as LogInput)?.Bytes ?? 0;
+        switch (signal)
+        {
+            case BroadcastsKept kept:
+                foreach (var wait in kept.Waits)
+                    _copies.Add(wait);
 
-        var subscription = _subscriptions.GetValueOrDefault(key);
-        subscription?.Attach(subscriber);
-        return subscription is not null;
+                OnNews(kept.News);
+                break;
+            case LogFrameArrived arrived:
+                OnFrame(arrived.From, arrived.Frame);
+                break;
+            case NeighbourLinked linked:
+                _partners.OnLinkOpened(linked.Contact, linked.Member, linked.Abilities.HasFlag(LinkAbilities.Log));
+                break;
+            case NeighbourUnlinked unlinked:
+                _partners.OnLinkClosed(unlinked.Id);
+                break;
+            case MembersChanged members:
+                _partners.OnMembers(members.Others);
+                break;
+            case MemberVacant vacant:
+                _partners.OnVacant(vacant.Node);
+                break;
+            case DirectoryFound found:
+                _partners.OnLookedUp(found.Closest);
+                break;
+            case PeerCrashed crashed:
+                _copies.FailAll(crashed.Cause);
+                break;
+            default:
+                _subscriptions.Handle(signal);
+                break;
+        }
     }
 
-    public void OnNews(LogNews news)
+    public void Advance(Instant now)
+    {
+        _context.Now = now + _context.Offset;
+        AnswerQuestions();
+        if (_context.Now >= _tickedAt + TickInterval || (_partners.IsStale && NeedsPartners))
+            Tick();
+
+        var hasMore = FillFile();
+        _file?.Advance();
+        _subscriptions.Advance();
+        _copies.Advance();
+        _sender.Advance();
+        _local.Evict();
+        if (_bytesRead > 0)
+            _context.Signal(new LogInputRead(_bytesRead));
+
+        _bytesRead = 0;
+        NextDeadline = Instant.EarliestOf(
+            hasMore ? _context.Now : Instant.Never,
+            _context.TakeDeadline(),
+            _tickedAt + TickInterval,
+            Instant.EarliestOf(_subscriptions.All, static each => each.NextDeadline),
+            _file?.NextDeadline ?? Instant.Never,
+            _copies.NextDeadline,
+            _sender.NextDeadline) + -_context.Offset;
+    }
+
+    /// <summary>Writes what waits for the file, and ends every subscription.</summary>
+    public void Close()
+    {
+        foreach (var subscription in _subscriptions.All)
+            subscription.SaveLast();
+
+        _file?.Commit();
+        _file?.Advance();
+        foreach (var subscription in _subscriptions.All)
+            subscription.Close();
+    }
+
+    public LogReport Report() => new(
+        _heads.HasTwin, _file?.Bytes, _file?.Failure?.Message, _context.Counters with { },
+        [.. _subscriptions.All.Select(each => each.Report()).OrderByDescending(each => (each.Delay, each.Gaps))]);
+
+    private void OnNews(LogNews news)
     {
         foreach (var (id, last) in news.Evicted)
         {
@@ -120,9 +179,9 @@ internal sealed class LogComponent
         }
     }
 
-    public void OnFrame(PeerId sender, LogFrame frame)
+    private void OnFrame(PeerId sender, LogFrame frame)
     {
-        if (Partners.Find(sender) is not { IsLinked: true } from)
+        if (_partners.Find(sender) is not { IsLinked: true } from)
             return;
 
         switch (frame.Message)
@@ -143,66 +202,6 @@ internal sealed class LogComponent
         }
     }
 
-    /// <summary>Does everything that the inputs have made possible, and everything that is due.</summary>
-    public void Advance()
-    {
-        AnswerQuestions();
-        if (_context.Now >= _tickedAt + IdleTick || (Partners.IsStale && NeedsPartners))
-            Tick();
-
-        var hasMore = FillFile();
-        _file?.Advance();
-        foreach (var (key, subscription) in _subscriptions)
-        {
-            subscription.Advance();
-            if (subscription.HasEnded && _subscriptions.Remove(key))
-            {
-                _readers.Remove(subscription.Reader!);
-                subscription.Detach();
-            }
-        }
-
-        Copies.Advance();
-        _sender.Advance();
-        _local.Evict();
-
-        var isWaiting = _filler?.IsBehind == true || Subscriptions.Any(static each => each.IsWaiting);
-        NextDeadline = Instant.EarliestOf(
-            hasMore ? _context.Now : isWaiting ? _context.Now + BusyTick : Instant.Never,
-            _tickedAt + IdleTick,
-            Instant.EarliestOf(Subscriptions, static each => each.NextDeadline),
-            _file?.NextDeadline ?? Instant.Never,
-            Copies.NextDeadline,
-            _sender.NextDeadline);
-    }
-
-    /// <summary>Writes what waits for the file, and ends every wait and every subscription.</summary>
-    public void Close(Exception cause)
-    {
-        foreach (var subscription in Subscriptions)
-            subscription.SaveLast();
-
-        _file?.Commit();
-        _file?.Advance();
-        Copies.FailAll(cause);
-        foreach (var subscription in Subscriptions)
-            subscription.Detach();
-    }
-
-    public LogReport Report() => new(
-        _heads.HasTwin, _file?.Bytes, _file?.Failure?.Message, _context.Counters with { },
-        [.. Subscriptions.Select(each => each.Report()).OrderByDescending(each => (each.Delay, each.Gaps))]);
-
-    private LogReader NewReader(ReaderStart start, Action<LogGap> onGap)
-    {
-        var reader = new LogReader(_context, _local, Partners, _fetcher, _chunks, start, onGap);
-        foreach (var stream in _catalog.All)
-            reader.Follow(stream);
-
-        _readers.Add(reader);
-        return reader;
-    }
-
     private void OnBroadcast(LogEntry entry)
     {
         // The peer accepts unsigned messages in the name of publishers that it does not know, such as those from before its restart.
@@ -215,10 +214,9 @@ internal sealed class LogComponent
         var stream = _local.Add(entry);
         stream.LastAt = Instant.Max(stream.LastAt, entry.At);
         stream.Arrivals.Add(entry.Last - entry.First + 1, entry.At);
-        foreach (var reader in _readers)
-            reader.OnBroadcast(stream, entry);
+        _readers.OnBroadcast(stream, entry);
         if (stream.IsOwn)
-            Copies.OnOwnEntry(entry);
+            _copies.OnOwnEntry(entry);
     }
 
     /// <summary>Whether the file or another peer may get an entry. This checks its signature if that was postponed.</summary>
@@ -236,7 +234,7 @@ internal sealed class LogComponent
             if (question.ListHeads is not null)
                 _heads.OnListHeads(from, question);
             else
-                Copies.OnCheck(from, question);
+                _copies.OnCheck(from, question);
         }
 
         _questions.Clear();
@@ -248,12 +246,12 @@ internal sealed class LogComponent
         _requests.Expire();
         _catalog.Expire();
         _chunks.Expire();
-        Copies.Expire();
-        Partners.Expire();
+        _copies.Expire();
+        _partners.Expire();
         if (!NeedsPartners)
             return;
 
-        Partners.Choose();
+        _partners.Choose();
         _heads.Advance();
         _keepers.HandOver();
     }

@@ -4,6 +4,7 @@ using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Log;
 
@@ -13,10 +14,14 @@ namespace HyperToken.Overlay.Log;
 /// <param name="Settings">The settings of the log.</param>
 /// <param name="Peer">The settings of the peer.</param>
 /// <param name="Output">The host.</param>
-internal sealed record LogContext(Contact Self, bool IsMember, LogSettings Settings, PeerSettings Peer, ILogOutput Output)
+/// <remarks>Its times go into files, so they count from 1970 and not from the start of the peer.</remarks>
+internal sealed record LogContext(Contact Self, bool IsMember, LogSettings Settings, PeerSettings Peer, INodeOutput Output)
+    : ComponentContext(Output)
 {
-    /// <summary>The time, which the host sets before each call. It goes into files, so it counts from 1970 and not from the start.</summary>
-    public required Instant Now { get; set; }
+    private long _deliveries;
+
+    /// <summary>How far the log's clock is ahead of the peer's. It is fixed, so that the log's time never jumps.</summary>
+    public required TimeSpan Offset { get; init; }
 
     /// <summary>The time at which the peer started.</summary>
     public required Instant StartedAt { get; init; }
@@ -31,29 +36,12 @@ internal sealed record LogContext(Contact Self, bool IsMember, LogSettings Setti
     /// <summary>The most that one answer to a read may hold.</summary>
     public int PageBytes => Math.Min(256 << 10, Peer.Broadcast.MaxFramePayloadBytes);
 
+    public long NextDelivery() => ++_deliveries;
+
     public ulong AgeOf(Instant time) => (ulong)Math.Max(0, Now.Micros - time.Micros);
 
     /// <summary>The result is late by the time that the age has travelled, and never early.</summary>
     public Instant TimeOf(ulong age) => new(Now.Micros - (long)Math.Min(age, (ulong)Now.Micros));
-}
-
-/// <summary>The services that a log needs of its host. No call may enter the log again.</summary>
-internal interface ILogOutput
-{
-    /// <summary>Sends a frame over an open link, or drops it.</summary>
-    void Send(Contact to, LogFrame frame);
-
-    /// <summary>Opens a link.</summary>
-    void Connect(Contact to);
-
-    /// <summary>Opens a link to a member of the cluster, or calls <see cref="LogPartners.OnVacant"/>.</summary>
-    void ConnectToMember(string node);
-
-    /// <summary>Looks up the peers closest to an id, and passes them to <see cref="LogPartners.OnLookedUp"/>.</summary>
-    void LookUp(PeerId target);
-
-    /// <summary>Warns the operator. A host may leave out warnings that repeat a subject.</summary>
-    void Warn(string subject, string message);
 }
 
 /// <summary>Writes and reads the ids of streams in log.proto.</summary>

@@ -201,11 +201,12 @@ public sealed class LocalPeer
     }
 
     /// <summary>Broadcasts a message as a live peer does: in a pack with others, if earlier ones are under way.</summary>
-    internal void BroadcastPacked(string type, ReadOnlyMemory<byte> payload, Instant now)
+    internal EnvelopeBody BroadcastPacked(string type, ReadOnlyMemory<byte> payload, Instant now)
     {
         _pump.Hold();
-        Peer.BroadcastPacked(type, payload, clientId: null, now, _pump);
+        var message = Peer.BroadcastPacked(type, payload, clientId: null, now, _pump);
         _pump.Release(now);
+        return message;
     }
 
     private Instant EarliestDeadline()

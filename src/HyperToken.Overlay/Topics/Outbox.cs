@@ -8,7 +8,7 @@ namespace HyperToken.Overlay.Topics;
 /// Sends this node's messages of selective topics, and keeps them for a while. News of a subscription takes time to get here, more so
 /// across a partition. When it comes, its node gets what was published meanwhile.
 /// </summary>
-internal sealed class Outbox(TopicContext context, SessionTable sessions, Registry registry)
+internal sealed class Outbox(TopicContext context, IRouterOutput output, SessionTable sessions, Registry registry)
 {
     private readonly Queue<Kept> _kept = [];
     private long _bytes;
@@ -79,7 +79,7 @@ internal sealed class Outbox(TopicContext context, SessionTable sessions, Regist
 
         kept.IsBroadcast = true;
         context.Counters.Broadcast++;
-        context.Output.Broadcast(payload);
+        output.Broadcast(payload);
     }
 
     private sealed record Kept(string Topic, byte[] Item, Instant At)

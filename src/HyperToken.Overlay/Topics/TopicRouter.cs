@@ -13,28 +13,32 @@ internal sealed class TopicRouter : ISessionHandler
 {
     /// <summary>How long a member of a cluster waits for its first session, before it concludes that the others have none.</summary>
     private static readonly TimeSpan AloneAfter = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>A node that is in no cluster by then publishes alone, as it does with broadcasts.</summary>
+    private static readonly TimeSpan JoinLimit = TimeSpan.FromSeconds(15);
 
     private readonly TopicContext _context;
+    private readonly IRouterOutput _output;
     private readonly SessionTable _sessions;
     private readonly RegistryExchange _exchange;
     private readonly Outbox _outbox;
     private readonly ReceiverChoice _receivers;
     private readonly HashSet<PeerId> _olderPeers = [];
+    private Instant _startedAt = Instant.Never;
     private Instant _joinedAt = Instant.Never;
     private bool _expectsOthers;
     private bool _hasLeft;
 
-    public TopicRouter(TopicContext context)
+    public TopicRouter(TopicContext context, IRouterOutput output)
     {
-        _context = context;
-        _sessions = new SessionTable(context, this);
+        (_context, _output) = (context, output);
+        _sessions = new SessionTable(context, output, this);
         Registry = new Registry(context);
         _exchange = new RegistryExchange(context, _sessions, Registry);
-        _outbox = new Outbox(context, _sessions, Registry);
+        _outbox = new Outbox(context, output, _sessions, Registry);
         _receivers = new ReceiverChoice(context, _sessions, Registry);
         Groups = new GroupTable(context, _sessions, Registry, _exchange);
-        Members = new GroupMembers(context, _sessions, Registry);
+        Members = new GroupMembers(context, output, _sessions, Registry);
     }
 
     public Registry Registry { get; }
@@ -43,10 +47,16 @@ internal sealed class TopicRouter : ISessionHandler
 
     public GroupMembers Members { get; }
 
-    public bool IsStarted { get; private set; }
+    public bool IsStarted => _startedAt != Instant.Never;
 
     /// <summary>Whether it has heard the registrations of the nodes that it found at its start. Until then, publishers and groups wait.</summary>
     public bool IsReady { get; private set; }
+
+    /// <summary>Whether objects may be routed: the router is ready, or has waited long enough for its cluster.</summary>
+    public bool KnowsListeners => IsReady || _context.Now >= _startedAt + JoinLimit;
+
+    /// <inheritdoc cref="SessionTable.Ended"/>
+    public long SessionsEnded => _sessions.Ended;
 
     /// <inheritdoc cref="SessionTable.HasRoom"/>
     public bool HasRoom => _sessions.HasRoom;
@@ -60,11 +70,14 @@ internal sealed class TopicRouter : ISessionHandler
     /// <summary>Whether all nodes that answer have everything that was sent to them.</summary>
     public bool IsAllAcknowledged => _sessions.Nodes.All(node => node.IsSilent || (node.IsOpen && node.Session!.IsIdle));
 
-    public Instant NextDeadline => !IsStarted || _hasLeft ? Instant.Never : Instant.EarliestOf(
-        _sessions.NextDeadline, _outbox.NextDeadline + AloneAfter, !IsReady || _exchange.IsWaiting || Groups.Count > 0 ? _context.Now + Tick : Instant.Never);
+    public Instant NextDeadline => !IsStarted || _hasLeft ? Instant.Never
+        : _exchange.HasChanges || _sessions.HasUnflushed ? Instant.Zero
+        : Instant.Min(_sessions.NextDeadline, _outbox.NextDeadline + AloneAfter);
 
-    /// <summary>Has it take part from now on. The host then reports the peer's neighbours.</summary>
-    public void Start() => IsStarted = true;
+    /// <summary>Makes the router take part from now on. The host then reports the peer's neighbours.</summary>
+    public void Start() => _startedAt = Instant.Min(_startedAt, _context.Now);
+
+    public bool HasSessionWith(PeerId id) => _sessions.Contains(id);
 
     /// <summary>Notes that the peer has looked for its network, and whether a cluster has other members.</summary>
     public void OnJoined(bool expectsOthers) => (_joinedAt, _expectsOthers) = (Instant.Min(_joinedAt, _context.Now), expectsOthers);
@@ -72,6 +85,7 @@ internal sealed class TopicRouter : ISessionHandler
     /// <summary>Notes a neighbour that knows sessions.</summary>
     public void OnNeighbour(PeerId id, bool isNewLink)
     {
+        ForgetOlderPeer(id);
         if (IsStarted && !_hasLeft && isNewLink)
             _sessions.OnLinkOpened(id);
         else if (IsStarted && !_hasLeft)
@@ -85,10 +99,10 @@ internal sealed class TopicRouter : ISessionHandler
             RegisterOlderPeers();
     }
 
-    /// <summary>Forgets the older peers that have left or were updated.</summary>
-    public void ForgetOlderPeers(Predicate<PeerId> isGone)
+    /// <summary>Forgets an older peer that has left or was updated.</summary>
+    public void ForgetOlderPeer(PeerId id)
     {
-        if (_olderPeers.RemoveWhere(isGone) > 0)
+        if (_olderPeers.Remove(id))
             RegisterOlderPeers();
     }
 
@@ -119,14 +133,11 @@ internal sealed class TopicRouter : ISessionHandler
             Groups.Join(registration.Name, registration.Label);
     }
 
-    /// <summary>Calls back when all nodes that answer know this node's registrations so far, and this node knows theirs.</summary>
-    public void AfterSync(Action then)
-    {
-        if (IsStarted && !_hasLeft)
-            _exchange.AfterSync(then);
-        else
-            then();
-    }
+    /// <summary>Begins a sync, and returns its number. Without sessions there is nothing to wait for, and the number is 0.</summary>
+    public ulong Sync() => IsStarted && !_hasLeft ? _exchange.Sync() : 0;
+
+    /// <summary>Whether all nodes that answer know this node's registrations up to a sync, and this node knows theirs.</summary>
+    public bool IsSynced(ulong sync) => _hasLeft || _exchange.IsSynced(sync);
 
     /// <inheritdoc cref="Outbox.Publish"/>
     public (int Nodes, bool NeedsBroadcast) Publish(string topic, ReadOnlyMemory<byte> payload, bool isBroadcastAnyway) => _outbox.Publish(topic, payload, isBroadcastAnyway);
@@ -162,8 +173,11 @@ internal sealed class TopicRouter : ISessionHandler
 
         _sessions.Advance();
         _outbox.Expire();
-        IsReady = IsReady || (_joinedAt != Instant.Never && _exchange.IsSynced(1) && (!_expectsOthers || Nodes.Any() || _context.Now >= _joinedAt + AloneAfter));
-        _exchange.Advance();
+        if (!IsReady)
+            IsReady = _joinedAt != Instant.Never && _exchange.IsSynced(1) && (!_expectsOthers || Nodes.Any() || _context.HasCome(_joinedAt + AloneAfter));
+        if (!KnowsListeners)
+            _context.WakeAt(_startedAt + JoinLimit);
+
         do
         {
             if (IsReady)
@@ -184,7 +198,7 @@ internal sealed class TopicRouter : ISessionHandler
         if (ProtobufReader.TryReadField(ref rest, out var field, out _, out var payload) && field == SessionItem.MessageFieldNumber)
         {
             if (Read(from, payload.Span) is { } message)
-                _context.Output.Deliver(message);
+                _output.Deliver(message);
         }
         else
         {
@@ -195,7 +209,7 @@ internal sealed class TopicRouter : ISessionHandler
     void ISessionHandler.OnEnded(TopicNode node, IReadOnlyList<byte[]> undelivered)
     {
         if (node.Life == 0)
-            _context.Output.Warn(nameof(node.Life), $"Peer {node.Name} has never answered, so it gets no selective topics. If it still runs and is a leaf, set hypertoken.strategy = hybrid.");
+            _context.Warn(nameof(node.Life), $"Peer {node.Name} has never answered, so it gets no selective topics. If it still runs and is a leaf, set hypertoken.strategy = hybrid.");
 
         Registry.Remove(node);
         var items = undelivered.Select(item => SessionItem.Parser.ParseFrom(item)).ToArray();
@@ -262,7 +276,7 @@ internal sealed class TopicRouter : ISessionHandler
         if (Read(from, sent.Message.Span) is not { } message)
             return false;
 
-        _context.Output.Deliver(message, Registration.Of(sent.To), sent.IsForAll);
+        _output.Deliver(message, Registration.Of(sent.To), sent.IsForAll);
         return true;
     }
 

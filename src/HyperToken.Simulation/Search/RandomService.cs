@@ -1,144 +1,128 @@
 using HyperToken.Overlay;
 using HyperToken.Overlay.Log;
+using HyperToken.Simulation.Checking;
 using HyperToken.Simulation.Engine;
 using HyperToken.Simulation.Services;
 
 namespace HyperToken.Simulation.Search;
 
-/// <summary>Draws a small service with named subscriptions from a random seed, and runs it through restarts and other faults.</summary>
+/// <summary>Draws a small service with all kinds of subscriptions from a random seed, and runs it through overlapping faults.</summary>
 internal sealed class RandomService
 {
-    private static readonly TimeSpan RecoveryLimit = TimeSpan.FromMinutes(10);
+    /// <summary>Longer than any time-out after which a subscription goes on or reports a gap.</summary>
+    private static readonly TimeSpan StallLimit = TimeSpan.FromMinutes(4);
+    private static readonly TimeSpan Step = TimeSpan.FromSeconds(10);
 
-    private readonly RandomSource _random;
-    private readonly List<string> _faults = [];
+    private readonly Dice _dice;
+    private readonly RandomFaults _faults;
+    private readonly string _topic;
     private bool _isPublishing = true;
 
     public RandomService(ulong seed)
     {
-        _random = new RandomSource(seed ^ Draw.Salt("service"));
-        Service = new Service(_random.NextBits())
+        _dice = new Dice(new RandomSource(seed ^ Draw.Salt("service")));
+        Service = new Service(_dice.Random.NextBits())
         {
             // With the shorter window, messages expire while a node is away.
-            Peer = new() { Broadcast = new() { Repair = new() { Window = TimeSpan.FromSeconds(OneOf(30, 120)) } } },
-            Log = new LogSettings { MaxUnconfirmed = OneOf(1, 8, 64) },
-            LinkTimeout = TimeSpan.FromMilliseconds(OneOf(20, 5000)),
+            Peer = new() { Broadcast = new() { Repair = new() { Window = TimeSpan.FromSeconds(_dice.OneOf(30, 120, 120)) } } },
+            Log = new LogSettings { MaxUnconfirmed = _dice.OneOf(1, 8, 64) },
+            LinkTimeout = TimeSpan.FromSeconds(40),
+            IsSelective = _dice.Chance(30),
         };
 
-        var (isCluster, filePercent) = (Chance(65), OneOf(0, 50, 100));
-        for (var nodes = 2 + _random.Next(4); nodes > 0; nodes--)
-            Service.Add(isCluster, hasFile: Chance(filePercent) || (!isCluster && nodes == 1));
+        _topic = _dice.Chance(85) ? Service.Topic : "";
+        var (isCluster, filePercent) = (_dice.Chance(75), _dice.OneOf(0, 40, 100));
+        for (var nodes = 2 + _dice.Random.Next(4); nodes > 0; nodes--)
+            Service.Add(isCluster, hasFile: _dice.Chance(filePercent) || (!isCluster && nodes == 1));
+
+        _faults = new RandomFaults(Service, _dice, Publish);
     }
 
     public Service Service { get; }
 
-    private IEnumerable<ServiceNode> Waiting =>
-        Service.Nodes.Where(node => node.Subscriber is { } subscriber && (!subscriber.HasBegun || subscriber.Missing.Any()));
+    private IEnumerable<ServiceNode> NotBegun => Service.Nodes.Where(node => node.Subscribers.Any(subscriber => !subscriber.HasBegun));
 
-    /// <summary>Runs the service. Afterwards it lists its <see cref="Service.Violations"/>.</summary>
+    private bool IsSettled =>
+        !NotBegun.Any() && Service.History.Subscriptions.All(subscription => subscription.Missing().All(each => each.Excuse is not null));
+
+    private Instant MovedAt => Service.History.Subscriptions.Max(subscription => subscription.MovedAt);
+
+    /// <summary>Runs the service. Afterwards its history lists the <see cref="ServiceHistory.Violations"/>.</summary>
     public void Run()
     {
         Service.Nodes.ForEach(node => node.Start());
-        foreach (var node in Service.Nodes.Where((_, index) => index == 0 || Chance(40)))
-            KeepPublishing(node, OneOf(0.5, 2, 20), largePercent: OneOf(0, 0, 2));
+        foreach (var node in Service.Nodes.Where((_, index) => index == 0 || _dice.Chance(50)))
+            KeepPublishing(node, _dice.OneOf(0.5, 2, 20), largePercent: _dice.OneOf(0, 0, 2));
 
-        Service.RunFor(UpTo(OneOf(1, 40)));
-        foreach (var node in Service.Nodes.Where(node => node == Service.Nodes[^1] || Chance(70)))
-            node.Subscribe(ago: OneOf(TimeSpan.Zero, TimeSpan.Zero, UpTo(20), TimeSpan.MaxValue)).Work = TimeSpan.FromMilliseconds(OneOf(0, 1, 80));
-
-        var faultsEnd = Service.Now;
-        for (var faults = 2 + _random.Next(7); faults > 0; faults--)
+        Service.RunFor(_dice.UpTo(_dice.OneOf(1, 20)));
+        Subscribe();
+        Service.RunFor(_dice.UpTo(_dice.OneOf(3, 30, 30)));
+        for (var faults = 2 + _dice.Random.Next(6); faults > 0; faults--)
         {
-            Service.RunFor(UpTo(OneOf(3, 25)));
-            var length = UpTo(OneOf(2, 15, 60));
-            BeginFault(OneOf([.. Service.Nodes]), length);
-            faultsEnd = Instant.Max(faultsEnd, Service.Now + length + NamedSubscription.StopLimit);
+            _faults.Begin();
+            Service.RunFor(_dice.UpTo(_dice.OneOf(2, 15, 40)));
         }
 
-        Service.After(UpTo(30), () => _isPublishing = false);
-        while (_isPublishing || Service.Now < faultsEnd || (Waiting.Any() && Service.Now < faultsEnd + RecoveryLimit))
-            Service.RunFor(TimeSpan.FromSeconds(5));
+        Service.After(_dice.UpTo(20), () => _isPublishing = false);
+        while (_isPublishing || Service.Now < _faults.EndAt + (3 * Step) || (!IsSettled && Service.Now < Instant.Max(_faults.EndAt, MovedAt) + StallLimit))
+            Service.RunFor(Step);
 
-        foreach (var node in Waiting)
-            Service.Violate("a subscriber gets every accepted message, or a gap", $"{node} waits for {node.Subscriber!.Missing.FirstOrDefault()?.ToString() ?? "its cursor"}");
+        foreach (var node in NotBegun)
+            Service.Violate(SubscriptionChecker.Progress, $"a subscription of {node.Life.History} has not begun");
+
+        Service.History.Finish(Service.Now);
     }
 
     /// <summary>Describes the nodes, and the faults so far.</summary>
     public override string ToString()
     {
-        var nodes = Service.Nodes.Select(node => node.Store is null ? node.Address : $"{node} with a file");
-        return $"{(Service.Nodes[0].IsMember ? "cluster" : "free peers")}: {string.Join(", ", nodes)}; {string.Join(", ", _faults)}";
+        var nodes = Service.Nodes.Select(node => node.Store is null ? $"{node}" : $"{node} with a file");
+        var way = _topic.Length == 0 ? "broadcasts" : Service.IsSelective ? "a selective topic" : "a topic";
+        return $"{(Service.Nodes[0].IsMember ? "cluster" : "free peers")} with {way}: {string.Join(", ", nodes)}; {_faults}";
     }
 
-    private void KeepPublishing(ServiceNode node, double maxPause, int largePercent) => Service.After(UpTo(maxPause), () =>
+    private void Subscribe()
+    {
+        var groupPercent = _topic.Length == 0 ? 0 : _dice.OneOf(0, 60, 100);
+        foreach (var node in Service.Nodes)
+        {
+            if (node == Service.Nodes[^1] || _dice.Chance(50))
+                node.Subscribe(SubscriptionKind.Named, _topic, _dice.OneOf(TimeSpan.Zero, TimeSpan.Zero, _dice.UpTo(20), TimeSpan.MaxValue)).Work = Work();
+            if (_dice.Chance(groupPercent))
+                node.Subscribe(SubscriptionKind.Group, _topic).Work = Work();
+            if (_topic.Length > 0 && _dice.Chance(30))
+                node.Subscribe(SubscriptionKind.Plain, _topic);
+        }
+
+        TimeSpan Work() => TimeSpan.FromMilliseconds(_dice.OneOf(0, 1, 1, 80, 80, 400));
+    }
+
+    private void KeepPublishing(ServiceNode node, double maxPause, int largePercent) => Service.After(_dice.UpTo(maxPause), () =>
     {
         if (!_isPublishing)
             return;
 
-        for (var burst = OneOf(1, 1, 6); burst > 0; burst--)
-            node.Life.Publish(Chance(largePercent) ? OneOf(20_000, 50_000, 300_000) : 20);
+        for (var burst = _dice.OneOf(1, 1, 1, 6); burst > 0; burst--)
+            Publish(node, _dice.Chance(largePercent) ? _dice.OneOf(20_000, 50_000, 300_000) : 20);
 
         KeepPublishing(node, maxPause, largePercent);
     });
 
-    private void BeginFault(ServiceNode node, TimeSpan length)
+    private void Publish(ServiceNode node, int bytes)
     {
-        var other = OneOf([.. Service.Nodes]);
-        var (name, begin) = OneOf<(string, Action)>(
-            ($"{node} stopped", () => Stop(node, length)),
-            ($"{node} killed", () => Kill(node, length)),
-            ($"{node} paused", () => node.Pause(length)),
-            ($"{node} paused until it is killed", () => Down(node, length)),
-            ($"{node} cut off", () => node.Cut(length)),
-            ($"{node} and {other} cut off", () => Array.ForEach([node, other], each => each.Cut(length, side: 2))),
-            ("all killed", () => Service.Nodes.ForEach(each => Kill(each, UpTo(length.TotalSeconds)))));
-        _faults.Add(FormattableString.Invariant($"{name} at {(Service.Now - Instant.Zero).TotalSeconds:0.0}+{length.TotalSeconds:0.0} s"));
-        begin();
+        if (_topic.Length == 0)
+            node.Life.Application.Broadcast(bytes);
+        else
+            node.Life.Application.Publish(bytes);
     }
+}
 
-    private void Stop(ServiceNode node, TimeSpan length)
-    {
-        node.Stop();
-        RestartAfter(node, NamedSubscription.StopLimit + length);
-    }
+/// <summary>Draws the choices of a random service.</summary>
+internal sealed record Dice(RandomSource Random)
+{
+    public bool Chance(int percent) => Random.Next(100) < percent;
 
-    /// <summary>Kills a node while its last messages are on their way to the disk and to the others.</summary>
-    private void Kill(ServiceNode node, TimeSpan length)
-    {
-        for (var burst = OneOf(0, 3); burst > 0; burst--)
-            node.Life.Publish(20);
+    public T OneOf<T>(params T[] choices) => choices[Random.Next(choices.Length)];
 
-        var delay = UpTo(0.01);
-        Service.After(delay, () =>
-        {
-            node.Crash();
-            RestartAfter(node, length);
-        });
-    }
-
-    private void Down(ServiceNode node, TimeSpan length)
-    {
-        node.Pause(length);
-        RestartAfter(node, length + UpTo(1));
-    }
-
-    /// <summary>Replaces the node's present life, unless another fault does so first.</summary>
-    private void RestartAfter(ServiceNode node, TimeSpan delay)
-    {
-        var life = node.Life;
-        Service.After(delay, () =>
-        {
-            if (node.Life != life)
-                return;
-
-            node.Crash();
-            node.Start();
-        });
-    }
-
-    private bool Chance(int percent) => _random.Next(100) < percent;
-
-    private T OneOf<T>(params T[] choices) => choices[_random.Next(choices.Length)];
-
-    private TimeSpan UpTo(double seconds) => TimeSpan.FromMicroseconds(1 + _random.Next(1 + (int)(seconds * 1e6)));
+    public TimeSpan UpTo(double seconds) => TimeSpan.FromMicroseconds(1 + Random.Next(1 + (int)(seconds * 1e6)));
 }

@@ -10,14 +10,27 @@ internal sealed class MemoryStore : ILogStore
     private readonly Dictionary<StreamId, (StreamHead Head, EntryIndex Entries)> _streams = [];
     private readonly Dictionary<SubscriptionKey, byte[]> _cursors = [];
     private readonly Dictionary<MemberCursorKey, byte[]> _memberCursors = [];
+    private int _openings;
 
     public bool IsFull { get; set; }
 
     public bool IsUnreadable { get; set; }
 
-    public bool KnowsAllCursors { get; set; }
+    public bool KnowsAllCursors => _openings > 1;
 
     public long Bytes => _streams.Values.SelectMany(stream => stream.Entries.From(0)).Sum(entry => (long)entry.Bytes.Length);
+
+    /// <summary>Notes that another process uses the file.</summary>
+    public void Open() => _openings++;
+
+    /// <summary>Returns a backup of the file.</summary>
+    public MemoryStore Copy()
+    {
+        var copy = new MemoryStore { _openings = _openings };
+        var entries = _streams.Values.SelectMany(stream => stream.Entries.From(0));
+        copy.Write(new LogBatch([.. entries], ReadHeads(), Forgotten: [], _cursors) { MemberCursors = _memberCursors }, Instant.Zero);
+        return copy;
+    }
 
     public bool Has(StreamId stream, ulong number) => EntriesOf(stream).Find(number)?.First <= number;
 

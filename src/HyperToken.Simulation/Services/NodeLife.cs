@@ -2,12 +2,15 @@ using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wiring;
+using HyperToken.Simulation.Checking;
 
 namespace HyperToken.Simulation.Services;
 
-/// <summary>A node's process from its start to its end: a peer, its links and its timer. Every frame is encoded and decoded.</summary>
+/// <summary>A node's process from its start to its end: its peer, its clock, its timer and its pauses.</summary>
 internal sealed class NodeLife : IPeerOutput
 {
     private const ulong Incarnation = 1;
@@ -15,25 +18,33 @@ internal sealed class NodeLife : IPeerOutput
     private static readonly TimeSpan RejoinInterval = TimeSpan.FromSeconds(2);
 
     private readonly Service _service;
-    private readonly List<NodeLife> _links = [];
     private Queue<Action>? _paused;
+    private Instant _pausedUntil;
     private Instant _armed = Instant.Never;
     private (Instant At, int Count) _ticks;
+    private string[]? _members;
+    private int _joiningTrouble = -1;
 
-    public NodeLife(Service service, ServiceNode node)
+    public NodeLife(Service service, ServiceNode node, ProcessHistory history)
     {
-        (_service, Node, StartedAt) = (service, node, service.Now);
+        (_service, Node, History, Address) = (service, node, history, node.Address);
         var keys = service.Signs ? KeyPair.Generate() : null;
         Contact = keys is null ? new Contact(PeerId.Derive(service.Random.NextBits(), 0)) : Contact.Sign(keys, $"ws://{node}/overlay");
         Stream = StreamId.Of(Contact.Id, Incarnation);
         var settings = service.Peer with { DelaysAcks = node.IsMember, HasLogFile = node.Store is not null };
         var memory = new MessageMemory(settings.Broadcast.Repair);
-        memory.Begin(Now);
-        Peer = new LocalPeer(Contact, settings, Incarnation, service.Random.Fork(), Now, this, memory: memory, keys: keys);
-        Log = new HostedLog(service, this, memory);
+        memory.Begin(Clock);
+        Peer = new LocalPeer(Contact, settings, Incarnation, service.Random.Fork(), Clock, this, memory: memory, keys: keys);
+        Links = new LifeLinks(service, this);
+        Parts = new SimulatedParts(service, this, memory);
+        Application = new SimulatedApplication(service, this);
     }
 
     public ServiceNode Node { get; }
+
+    public ProcessHistory History { get; }
+
+    public string Address { get; }
 
     public Contact Contact { get; }
 
@@ -41,201 +52,144 @@ internal sealed class NodeLife : IPeerOutput
 
     public LocalPeer Peer { get; }
 
-    public HostedLog Log { get; }
+    public LifeLinks Links { get; }
 
-    public Instant StartedAt { get; }
+    public SimulatedParts Parts { get; }
 
-    public bool HasEnded { get; private set; }
+    public SimulatedApplication Application { get; }
 
-    public IReadOnlyList<NodeLife> Links => _links;
+    /// <summary>The peer's clock. It begins with the process, as a live one does.</summary>
+    public Instant Clock => Instant.Zero + (_service.Now - History.StartedAt);
 
-    /// <summary>Its messages, in the order of their numbers.</summary>
-    public List<Publication> Published { get; } = [];
+    public bool HasEnded => History.EndedAt != Instant.Never;
 
-    private Instant Now => _service.Now;
+    public bool IsPaused => _paused is not null;
 
-    /// <summary>Whether it still runs, and was neither paused nor cut off since a time.</summary>
-    public bool IsUntroubledSince(Instant time) => !HasEnded && Node.TroubledUntil <= time;
+    /// <summary>Whether its only trouble at the moment is that it is not in its cluster yet.</summary>
+    public bool IsOnlyJoining => _members is null && History.Troubles.Count(trouble => trouble.To >= _service.Now) == 1;
 
     public void Start()
     {
+        if (Node.IsMember)
+        {
+            _joiningTrouble = History.Troubles.Count;
+            History.Troubles.Add((_service.Now, Instant.Never));
+            _service.Cluster.Join(this);
+        }
+
+        _service.Note(History, "starts");
         if (Node.Store is not null)
-            Do(Log.OpenFile);
+            Do(() => Parts.StartLog());
 
         KeepJoined();
     }
 
-    public void End(TimeSpan noticedAfter)
+    /// <summary>Begins an orderly stop.</summary>
+    public void Stop()
     {
-        HasEnded = true;
-        foreach (var other in _links)
-            other.DoAfter(noticedAfter, () => other.Close(this));
+        if (History.StoppingAt != Instant.Never || HasEnded)
+            return;
+
+        History.StoppingAt = _service.Now;
+        _service.Note(History, "stops");
+        Do(Application.Leave);
+    }
+
+    public void End(bool isOrderly)
+    {
+        if (HasEnded)
+            return;
+
+        (History.EndedAt, History.HasStoppedInOrder) = (_service.Now, isOrderly);
+        _service.Note(History, isOrderly ? "has stopped" : "is killed");
+        Links.CloseAll(isOrderly);
+        if (isOrderly && !History.IsTroubled(_service.Now, _service.Now))
+            _service.Cluster.Leave(this);
     }
 
     public void Pause(TimeSpan length)
     {
-        var inputs = _paused ??= [];
+        (_paused, _pausedUntil) = (_paused ?? [], Instant.Max(_pausedUntil, _service.Now + length));
+        History.Troubles.Add((_service.Now, _pausedUntil));
         _service.After(length, () =>
         {
-            _paused = _paused == inputs ? null : _paused;
+            if (_service.Now < _pausedUntil || _paused is not { } inputs)
+                return;
+
+            _paused = null;
             while (inputs.TryDequeue(out var input))
                 Do(input);
         });
     }
 
-    /// <param name="bytes">The length of the payload.</param>
-    /// <param name="copies">The number of files to wait for, if more than its own.</param>
-    public void Publish(int bytes, int copies = 0) => Do(() =>
+    public void OnMembers(string[] others)
     {
-        var message = new Publication(this, (ulong)Published.Count + 1, Now, bytes) { Receivers = { this } };
-        Published.Add(message);
-        if (copies > 0 || Node.Store is not null)
-            Log.AwaitDisk(message, Math.Max(1, copies));
+        if (_members is null)
+            History.Troubles[_joiningTrouble] = (History.StartedAt, _service.Now);
+        if (_members?.SequenceEqual(others) != true)
+            Do(() => Parts.Signal(new MembersChanged(others)));
 
-        Peer.BroadcastPacked("event", new byte[bytes], Now);
-    });
+        _members = others;
+    }
 
     /// <summary>Runs an input, after the pause if there is one, and sets the timer.</summary>
     public void Do(Action input)
     {
         _paused?.Enqueue(input);
-        if (HasEnded || _paused is not null)
+        if (HasEnded || IsPaused)
             return;
 
         input();
-        Log.Flush();
-        var due = Instant.Max(Now, Instant.Min(Peer.NextDeadline, Log.NextDeadline));
+        Parts.EndTurn();
+        var due = Instant.Max(Clock, Instant.Min(Peer.NextDeadline, Parts.NextDeadline));
         if (due < _armed)
-            _service.At(_armed = due, () => Do(() => OnTick(due)));
+            _service.After((_armed = due) - Clock, () => Do(() => OnTick(due)));
     }
 
     public void DoAfter(TimeSpan delay, Action input) => _service.After(delay, () => Do(input));
 
-    /// <summary>Opens a link unless there is one. Returns false if the other side cannot be reached.</summary>
-    public bool TryLink(NodeLife other)
-    {
-        if (_links.Contains(other))
-            return true;
-        if (!Reaches(other) || other._paused is not null)
-            return false;
+    void IPeerOutput.Send(Contact to, Frame frame) => Links.Send(to, frame);
 
-        Open(other);
-        other.DoAfter(Node.Latency, () => other.Open(this));
-        return true;
-    }
-
-    public void Send(Contact to, Frame frame)
+    void IPeerOutput.Signal(PeerSignal signal)
     {
-        var (other, encoded) = (_service.Lives[to.Id], FrameCodec.Encode(frame));
-        if (!TryLink(other))
-            DoAfter(_service.LinkTimeout, () => Peer.Handle(new SendFailed(to, frame), Now));
-        else if (Reaches(other))
-            other.DoAfter(Node.Latency, () => other.OnFrame(this, encoded));
-        else
-            DoAfter(_service.LinkTimeout, () => CloseIfBroken(other));
-    }
-
-    public void Signal(PeerSignal signal)
-    {
-        if (signal is LinkWanted wanted && !TryLink(_service.Lives[wanted.Contact.Id]))
-            DoAfter(_service.LinkTimeout, () => Peer.Handle(new SendFailed(wanted.Contact, Frame: null), Now));
+        if (signal is LinkWanted wanted)
+            Links.TryDial(wanted.Contact, frame: null);
         else if (signal is LookupCompleted { Purpose: LookupPurpose.Application } found)
-            Log.Post(log => log.Partners.OnLookedUp(found.Result.Closest));
+            Parts.Signal(new DirectoryFound(found.Result.Closest));
     }
 
-    public void Deliver(EnvelopeBody body, int hops) => _service.Lives[body.Origin].Published[(int)body.Sequence - 1].Receivers.Add(this);
-
-    private bool Reaches(NodeLife other) => !other.HasEnded && other.Node.Side == Node.Side;
+    void IPeerOutput.Deliver(EnvelopeBody body, int hops)
+    {
+        _service.Lives[body.Origin].Application.BroadcastOf(body)?.Holders.Add((History, _service.Now));
+        Parts.OnBroadcast(body);
+    }
 
     /// <summary>Joins through the first few nodes whenever one of them has no link, as discovery does.</summary>
     private void KeepJoined() => Do(() =>
     {
         var others = _service.Nodes.Where(node => node != Node && node.IsRunning).Take(5).Select(node => node.Life).ToArray();
-        if (Now == StartedAt || others.Any(other => !_links.Contains(other) && TryLink(other)))
-            Peer.Join([.. others.Select(other => other.Contact)], Now);
+        if (Clock == Instant.Zero || others.Any(other => !Links.Open.Contains(other) && Links.TryLink(other)))
+            Peer.Join([.. others.Select(other => other.Contact)], Clock);
 
         _service.After(RejoinInterval, KeepJoined);
     });
-
-    private void Open(NodeLife other)
-    {
-        if (_links.Contains(other))
-            return;
-
-        _links.Add(other);
-        Log.OnLinkOpened(other);
-        Peer.Handle(new LinkOpened(other.Contact), Now);
-    }
-
-    private void CloseIfBroken(NodeLife other)
-    {
-        if (Reaches(other))
-            return;
-
-        Close(other);
-        other.DoAfter(Node.Latency, () => other.Close(this));
-    }
-
-    private void Close(NodeLife other)
-    {
-        if (!_links.Remove(other))
-            return;
-
-        Log.OnLinkClosed(other);
-        Peer.Handle(new LinkClosed(other.Contact, Lost: true), Now);
-    }
-
-    private void OnFrame(NodeLife from, EncodedFrame encoded)
-    {
-        Open(from);
-        var error = FrameCodec.TryDecode(encoded, FrameCodec.DefaultMaxFrameBytes, out var frame);
-        if (frame is LogFrame log)
-            Log.OnFrame(from, log);
-        else if (frame is not null)
-            Peer.Receive(from.Contact, frame, Now);
-        else if (from.Node.Lie is null)
-            _service.Violate("every frame can be read", $"{error} from {from.Node}");
-    }
 
     private void OnTick(Instant due)
     {
         if (_armed != due)
             return;
 
-        _ticks = (Now, _ticks.At == Now ? _ticks.Count + 1 : 1);
+        _ticks = (Clock, _ticks.At == Clock ? _ticks.Count + 1 : 1);
         if (_ticks.Count > MaxTicksAtOnce)
         {
-            _service.Violate("no deadline stays due", $"{Node} is busy");
+            _service.Violate("no deadline stays due", $"{History} is busy");
             return;
         }
 
         _armed = Instant.Never;
-        if (Peer.NextDeadline <= Now)
-            Peer.Advance(Now);
-        if (Log.NextDeadline <= Now)
-            Log.Advance();
+        if (Peer.NextDeadline <= Clock)
+            Peer.Advance(Clock);
+
+        Parts.Advance();
     }
-}
-
-/// <summary>A published message and its fate.</summary>
-internal sealed class Publication(NodeLife publisher, ulong number, Instant at, int bytes)
-{
-    public NodeLife Publisher => publisher;
-
-    public ulong Number => number;
-
-    public Instant At => at;
-
-    public int Bytes => bytes;
-
-    /// <summary>The publisher, and the peers that got it as a broadcast.</summary>
-    public List<NodeLife> Receivers { get; } = [];
-
-    /// <summary>Whether the publisher's wait for disks has succeeded.</summary>
-    public bool IsOnDisk { get; set; }
-
-    /// <summary>Why that wait has failed, or null.</summary>
-    public Exception? Failure { get; set; }
-
-    public override string ToString() => FormattableString.Invariant($"message {number} of {publisher.Node} from {(at - Instant.Zero).TotalSeconds:0.000} s");
 }

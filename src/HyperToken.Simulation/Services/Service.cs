@@ -2,43 +2,68 @@ using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Peer;
+using HyperToken.Simulation.Checking;
 
 namespace HyperToken.Simulation.Services;
 
 /// <summary>
-/// A few nodes with logs, in virtual time and in the caller's thread. It is apart from the large simulated networks, so that their peers
-/// pay nothing for logs. The tests of the log run on it too.
+/// A few whole nodes with peers, logs and topics, in virtual time and in the caller's thread. It is apart from the large simulated
+/// networks, so that their peers pay nothing for logs and topics. The tests of both run on it too.
 /// </summary>
-internal sealed class Service(ulong seed = 1)
+internal sealed class Service
 {
+    /// <summary>The one topic of the service.</summary>
+    public const string Topic = "orders";
+
     private readonly PriorityQueue<Action, (long Micros, long Order)> _events = new();
     private long _scheduled;
 
+    public Service(ulong seed = 1)
+    {
+        Random = new RandomSource(seed);
+        Cluster = new SimulatedCluster(this);
+    }
+
     public Instant Now { get; private set; }
 
-    public RandomSource Random { get; } = new(seed);
+    public RandomSource Random { get; }
 
-    public PeerSettings Peer { get; set; } = new();
+    public PeerSettings Peer
+    {
+        get;
+        set => (field, History.Retention) = (value, value.Broadcast.Repair.Window);
+    } = new();
 
     public LogSettings Log { get; set; } = new();
 
+    /// <summary>Whether the topic is selective.</summary>
+    public bool IsSelective { get; set; }
+
     /// <summary>The time until a peer notices that the other side of a link is dead or cut off.</summary>
-    public TimeSpan LinkTimeout { get; init; } = TimeSpan.FromSeconds(5);
+    public TimeSpan LinkTimeout { get; set; } = TimeSpan.FromSeconds(40);
 
     /// <summary>Whether peers have keys. These come from the operating system, so such a run cannot be repeated exactly.</summary>
     public bool Signs { get; set; }
+
+    public SimulatedCluster Cluster { get; }
+
+    public ServiceHistory History { get; } = new();
+
+    /// <summary>The history of the one group, which all nodes share.</summary>
+    public SubscriptionChecker Group => field ??= History.Add(SubscriptionKind.Group, "the group", Topic);
 
     public List<ServiceNode> Nodes { get; } = [];
 
     /// <summary>Every life of every node, ended or not.</summary>
     public Dictionary<PeerId, NodeLife> Lives { get; } = [];
 
-    /// <summary>The first violation of each invariant.</summary>
-    public Dictionary<string, string> Violations { get; } = [];
+    /// <summary>Hears what the nodes tell their operators and their subscribers, for people who follow a finding.</summary>
+    public Action<string>? Trace { get; set; }
 
     public ServiceNode Add(bool isMember, bool hasFile)
     {
-        Nodes.Add(new ServiceNode(this, $"node-{Nodes.Count}", isMember, hasFile ? new MemoryStore() : null));
+        History.IsCluster &= isMember;
+        Nodes.Add(new ServiceNode(this, $"node-{Nodes.Count}", isMember, hasFile));
         return Nodes[^1];
     }
 
@@ -59,6 +84,7 @@ internal sealed class Service(ulong seed = 1)
         Now = end;
     }
 
-    public void Violate(string invariant, FormattableString figures) =>
-        Violations.TryAdd(invariant, FormattableString.Invariant($"{figures} at {(Now - Instant.Zero).TotalSeconds:0.000} s"));
+    public void Violate(string invariant, FormattableString figures) => History.Violate(invariant, Now, figures);
+
+    public void Note(object subject, object news) => Trace?.Invoke(FormattableString.Invariant($"{Now.Micros / 1e6:0.000} {subject}: {news}"));
 }

@@ -1,25 +1,26 @@
 using HyperToken.Overlay;
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Simulation.Checking;
 
 namespace HyperToken.Simulation.Services;
 
 /// <summary>A node of a <see cref="Service"/>: the address, the file and the application that outlast its restarts, and its faults.</summary>
-internal sealed class ServiceNode(Service service, string address, bool isMember, MemoryStore? store)
+internal sealed class ServiceNode(Service service, string label, bool isMember, bool hasFile)
 {
-    /// <summary>Akka.Cluster removes a crashed member after about this time.</summary>
-    private static readonly TimeSpan DownAfter = TimeSpan.FromSeconds(25);
+    private readonly List<SimulatedSubscriber> _subscribers = [];
+    private (Instant Until, int Side, CutDirection Direction) _cut;
+    private readonly string _label = label;
+    private int _lives;
 
-    private Instant _listedUntil;
-    private (Instant Until, int Side) _cut;
-
-    public string Address { get; } = address;
+    /// <summary>The address of its next life.</summary>
+    public string Address { get; set; } = label;
 
     /// <summary>The name to which its cursors belong.</summary>
-    public string Name { get; set; } = isMember ? address : "";
+    public string Name { get; set; } = isMember ? label : "";
 
     public bool IsMember { get; } = isMember;
 
-    public MemoryStore? Store => store;
+    public MemoryStore? Store { get; private set; } = hasFile ? new MemoryStore() : null;
 
     /// <summary>False for a node of a version without logs.</summary>
     public bool KnowsLog { get; set; } = true;
@@ -30,66 +31,77 @@ internal sealed class ServiceNode(Service service, string address, bool isMember
     /// <summary>The time that each of its frames takes.</summary>
     public TimeSpan Latency { get; } = TimeSpan.FromMicroseconds(200 + service.Random.Next(10_000));
 
-    /// <summary>How far its calendar is ahead of virtual time. The calendars of two nodes differ by up to an hour.</summary>
-    public TimeSpan ClockOffset { get; } = TimeSpan.FromDays(20_000) + TimeSpan.FromSeconds(service.Random.Next(3600));
+    /// <summary>How far its calendar is ahead of virtual time. The calendars of two nodes differ by up to an hour, unless this is set.</summary>
+    public TimeSpan ClockOffset { get; set; } = TimeSpan.FromDays(20_000) + TimeSpan.FromSeconds(service.Random.Next(3600));
 
     /// <summary>Its latest life.</summary>
     public NodeLife Life { get; private set; } = null!;
 
-    public CheckedSubscriber? Subscriber { get; private set; }
+    public IReadOnlyList<SimulatedSubscriber> Subscribers => _subscribers;
 
     public bool IsRunning => Life is { HasEnded: false };
 
-    /// <summary>Whether the cluster lists it as a member.</summary>
-    public bool IsListed => IsMember && service.Now < _listedUntil;
+    private FileHistory? File { get; set; } = hasFile ? new FileHistory() : null;
 
-    /// <summary>Frames pass only between nodes on the same side.</summary>
-    public int Side => service.Now < _cut.Until ? _cut.Side : 0;
-
-    /// <summary>The end of its latest pause or cut.</summary>
-    public Instant TroubledUntil { get; private set; }
+    private bool IsCut => service.Now < _cut.Until;
 
     /// <summary>Begins a life with a new key.</summary>
     public void Start()
     {
-        (Life, _listedUntil) = (new NodeLife(service, this), Instant.Never);
+        var history = new ProcessHistory($"{_label}/{++_lives}", _label, service.Now, File);
+        if (IsCut)
+            history.Troubles.Add((service.Now, _cut.Until));
+
+        service.History.Processes.Add(history);
+        Life = new NodeLife(service, this, history);
         service.Lives.Add(Life.Contact.Id, Life);
         Life.Start();
-        Subscriber?.Subscribe();
+        _subscribers.ForEach(subscriber => subscriber.Start(Life));
     }
 
     /// <summary>Subscribes now and in every later life.</summary>
-    /// <param name="ago">How far in the past the subscription begins.</param>
-    public CheckedSubscriber Subscribe(TimeSpan ago = default)
+    /// <param name="kind">The kind of subscription.</param>
+    /// <param name="topic">The topic, or empty for the peer's broadcasts.</param>
+    /// <param name="ago">How far in the past a named subscription begins.</param>
+    public SimulatedSubscriber Subscribe(SubscriptionKind kind, string topic, TimeSpan ago = default)
     {
-        Subscriber = new CheckedSubscriber(service, this, ago);
-        Subscriber.Subscribe();
-        return Subscriber;
+        _subscribers.Add(new SimulatedSubscriber(service, this, kind, topic, ago));
+        _subscribers[^1].Start(Life);
+        return _subscribers[^1];
     }
 
-    public void Crash() => End(isOrderly: false);
+    public void Crash() => Life.End(isOrderly: false);
 
-    /// <summary>Ends the subscription in order, and then the life.</summary>
-    public void Stop() => Life.Log.Stop(() => End(isOrderly: true));
+    public void Stop() => Life.Stop();
 
-    public void Pause(TimeSpan length)
+    public void Pause(TimeSpan length) => Life.Pause(length);
+
+    /// <summary>Stops the frames between this node and those on other sides.</summary>
+    public void Cut(TimeSpan length, int side = 1, CutDirection direction = CutDirection.Both)
     {
-        TroubledUntil = Instant.Max(TroubledUntil, service.Now + length);
-        Life.Pause(length);
+        _cut = (service.Now + length, side, direction);
+        Life.History.Troubles.Add((service.Now, _cut.Until));
     }
 
-    public void Cut(TimeSpan length, int side = 1) =>
-        (_cut, TroubledUntil) = ((service.Now + length, side), Instant.Max(TroubledUntil, service.Now + length));
-
-    public override string ToString() => Address;
-
-    private void End(bool isOrderly)
+    /// <summary>Gives the next life another file: an empty one, or an older copy.</summary>
+    public void ReplaceFile(MemoryStore store)
     {
-        if (!IsRunning)
-            return;
-
-        Subscriber?.OnLifeEnding(isOrderly);
-        _listedUntil = isOrderly ? service.Now : service.Now + DownAfter;
-        Life.End(noticedAfter: isOrderly ? Latency : service.LinkTimeout);
+        File!.LostAt = service.Now;
+        (Store, File) = (store, new FileHistory());
     }
+
+    public bool Reaches(ServiceNode other) =>
+        (IsCut && other.IsCut && _cut.Side == other._cut.Side) || !(Blocks(CutDirection.Outgoing) || other.Blocks(CutDirection.Incoming));
+
+    public override string ToString() => _label;
+
+    private bool Blocks(CutDirection direction) => IsCut && _cut.Direction.HasFlag(direction);
+}
+
+[Flags]
+internal enum CutDirection
+{
+    Outgoing = 1,
+    Incoming = 2,
+    Both = Outgoing | Incoming,
 }

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Streams;
+using HyperToken.Components;
 using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
@@ -70,7 +71,7 @@ public sealed class ChildCrashTests : FaultTestKit
     {
         var settings = Settings(string.Empty);
         var self = new Contact(PeerId.Derive(1, 0));
-        var memory = new PeerMemory(self, settings, new HyperToken.Log.LogHost(Extension, self, settings, cluster: null, isPrivate: true));
+        var memory = new PeerMemory(self, settings, new NodeParts(Extension, new HyperToken.Log.LogHandle(Extension, self, settings, cluster: null)));
         var blueprint = new PeerBlueprint(self, null, [], settings, 1, null, Extension.Network, new PeerClock(), Sys.Materializer(), memory);
         var parent = Sys.ActorOf(Props.Create(() => new DeafParent(blueprint, TestActor)));
         parent.Tell(new SignalMessage(new ContactSeen(Silent)));

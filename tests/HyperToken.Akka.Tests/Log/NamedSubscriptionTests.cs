@@ -173,7 +173,7 @@ public sealed class NamedSubscriptionTests() : LiveTestKit("akka.loglevel = OFF,
 
         // The log handles the two requests in this order.
         var stopped = subscription.DisposeAsync();
-        await peer.StopSubscriptionsAsync(_ => false);
+        await peer.StopSubscriptionsAsync(new StopSubscriptions(new SubscriptionKey("", "no such name")));
         mayEnd.SetResult();
         await stopped;
 
@@ -191,7 +191,7 @@ public sealed class NamedSubscriptionTests() : LiveTestKit("akka.loglevel = OFF,
     {
         var (here, there) = await StartTwoAsync();
         await there.PublishAcknowledgedAsync(Orders, "1", TimeSpan.FromSeconds(20));
-        Assert.All([here, there], topics => Assert.True(topics.Peer.Log.Actor.IsNobody()));
+        Assert.All([here, there], topics => Assert.False(topics.Peer.Log.IsStarted));
     }
 
     [Fact]

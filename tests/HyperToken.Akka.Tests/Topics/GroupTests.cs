@@ -35,7 +35,7 @@ public sealed class GroupTests : TopicsTestKit
         await topics[1].SubscribeGroupAsync("orders", "billing", NewMember("other"));
         Sys.Stop(stopping);
         await AwaitAssertAsync(() => Assert.Equal([("other", 7, true)], _handled), Patience);
-        Assert.Equal(1, (await topics[1].Peer.InspectAsync()).Topics.Counters.Repeated);
+        await AwaitAssertAsync(async () => Assert.Equal(1, (await topics[1].Peer.InspectAsync()).Topics.Counters.Repeated), Patience);
     }
 
     [Fact]

@@ -1,7 +1,9 @@
 using Akka.Actor;
 using Akka.TestKit;
+using HyperToken.Components;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Topics;
 using HyperToken.Peers;
 using HyperToken.Topics;
 
@@ -125,7 +127,7 @@ public sealed class HyperTokenTopicsTests : TopicsTestKit
         {
             var payload = new Overlay.Topics.TopicMessage("topic", content.Identifier, "", content.ToBinary(text), Sender: "").ToPayload();
             var body = new EnvelopeBody(PeerId.Derive(1, 9), Incarnation: 1, sequence, CreatedMicros: 0, Overlay.Topics.TopicMessage.MessageType, payload);
-            topics.Actor.Tell(new MessagesReceived([(body, Hops: 1)]));
+            topics.Actor.Tell(new NodeMessage(new BroadcastsHeard([body])));
         }
     }
 

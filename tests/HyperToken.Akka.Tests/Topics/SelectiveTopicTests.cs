@@ -1,6 +1,8 @@
 using Akka.Actor;
+using HyperToken.Components;
 using HyperToken.Configuration;
 using HyperToken.Inspection;
+using HyperToken.Overlay.Wiring;
 using HyperToken.Topics;
 
 namespace HyperToken.Tests.Topics;
@@ -20,8 +22,8 @@ public sealed class SelectiveTopicTests() : TopicsTestKit("""hypertoken.topics.s
 
         Assert.All([here, there], subscriber => Assert.Equal(Enumerable.Range(0, 500).Select(i => i == 250 ? large : $"{i}"), subscriber.ReceiveN(500)));
         Assert.Equal(TestActor, there.Sender);
-        var report = await topics[0].Peer.InspectAsync();
-        Assert.Equal((500, 0), (report.Topics.Counters.Sent, report.Counters.Published));
+        await AwaitAssertAsync(async () => Assert.Equal(500, (await topics[0].Peer.InspectAsync()).Topics.Counters.Sent), Patience);
+        Assert.Equal(0, (await topics[0].Peer.InspectAsync()).Counters.Published);
     }
 
     [Theory]
@@ -88,10 +90,11 @@ public sealed class SelectiveTopicTests() : TopicsTestKit("""hypertoken.topics.s
     [Fact]
     public async Task Subscriptions_should_survive_a_crash_of_the_topics_actor()
     {
+        var misaddressed = new NodeMessage(new Warning("no signal", "for the topics"));
         var topics = await StartTopicsAsync(2);
         await topics[1].SubscribeAsync("orders", TestActor);
         foreach (var node in topics)
-            await EventFilter.Exception<ActorKilledException>().ExpectOneAsync(() => Task.Run(() => node.Actor.Tell(Kill.Instance)));
+            await EventFilter.Exception<ArgumentOutOfRangeException>().ExpectOneAsync(() => Task.Run(() => node.Actor.Tell(misaddressed)));
 
         await topics[0].PublishAsync("orders", "tea");
         ExpectMsg("tea");

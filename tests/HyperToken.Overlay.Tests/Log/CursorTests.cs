@@ -16,6 +16,7 @@ public sealed class CursorTests : ServiceTest
         Stop(node);
         Publish(publisher, 20);
         Start(node);
+        Run(3);
 
         Assert.Equal(Enumerable.Range(1, 40), NumbersOf(subscriber));
         Assert.DoesNotContain(subscriber.Deliveries, each => each.IsMarked);
@@ -119,7 +120,7 @@ public sealed class CursorTests : ServiceTest
         Subscribe(twin);
 
         Assert.Equal([false, true, true], new[] { other, node, twin }.Select(each => ReportOf(each).HasTwin));
-        Assert.All([node, twin], each => Assert.Contains("Another live node", Assert.Single(each.Life.Log.Warnings), StringComparison.Ordinal));
+        Assert.All([node, twin], each => Assert.Contains("Another live node", Assert.Single(each.Life.Application.Warnings), StringComparison.Ordinal));
     }
 
     [Fact]
@@ -131,7 +132,7 @@ public sealed class CursorTests : ServiceTest
         Start(node);
         Run(10);
 
-        Assert.Empty(Service.Lives.Values.SelectMany(life => life.Log.Warnings));
+        Assert.Empty(Service.Lives.Values.SelectMany(life => life.Application.Warnings));
     }
 
     [Theory]
@@ -144,9 +145,9 @@ public sealed class CursorTests : ServiceTest
         node.Store!.IsFull = cannotSave;
         node.Cut(TimeSpan.FromHours(1));
         Publish(node, 100);
-        var before = node.Life.Log.Turns;
+        var before = node.Life.Parts.LogTurns;
         Run(10);
 
-        Assert.InRange(node.Life.Log.Turns - before, 10, 150);
+        Assert.InRange(node.Life.Parts.LogTurns - before, 10, 150);
     }
 }

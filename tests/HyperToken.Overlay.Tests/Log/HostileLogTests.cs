@@ -8,6 +8,7 @@ using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Simulation.Checking;
 using HyperToken.Simulation.Services;
 using Envelope = HyperToken.Overlay.Broadcast.Envelope;
 
@@ -26,7 +27,7 @@ public sealed class HostileLogTests : ServiceTest
         Publish(keeper, 3);
         var isShown = false;
         keeper.Lie = answer => isShown |= answer.Kept?.Cursor is not null;
-        var name = new CursorName { Node = node.Name, Name = CheckedSubscriber.Name };
+        var name = new CursorName { Node = node.Name, Name = SimulatedSubscriber.Name };
         var moved = new Cursor { Name = name, Version = 1UL << 60, Streams = { new CursorStream { Stream = keeper.Life.Stream.ToBytes(), Read = 2 } } };
         Send(asker, keeper, new LogMessage { FindCursor = name });
         Send(asker, keeper, new LogMessage { KeepCursor = moved });
@@ -156,7 +157,7 @@ public sealed class HostileLogTests : ServiceTest
         Publish(publisher, 3);
         Run(10);
         liar.Lie = message => message.Page?.MergeFrom(new Page { LeftOut = 1_000_000, LeftOutAge = ulong.MaxValue });
-        var subscriber = FreePeer().Subscribe();
+        var subscriber = FreePeer().Subscribe(SubscriptionKind.Named, topic: "");
         Publish(publisher, 20);
 
         Assert.Equal(Enumerable.Range(4, 20), NumbersOf(subscriber));
@@ -193,15 +194,15 @@ public sealed class HostileLogTests : ServiceTest
         {
             var node = nodes[round % 3];
             node.Crash();
-            Array.ForEach(nodes, each => each.Life.Publish(round % 20 == 0 ? 300_000 : 10, copies: 2));
+            Array.ForEach(nodes, each => each.Life.Application.Broadcast(round % 20 == 0 ? 300_000 : 10, copies: 2));
             Service.RunFor(TimeSpan.FromSeconds(3));
             node.Start();
             Service.RunFor(TimeSpan.FromSeconds(3));
             Assert.All(nodes, each => Assert.Single(ReportOf(each).Subscriptions));
         }
 
-        Assert.DoesNotContain("no deadline stays due", Service.Violations.Keys);
-        Assert.Contains(Service.Lives.Values, life => life.Log.Report().Counters.Refused > 0);
+        Assert.DoesNotContain("no deadline stays due", Service.History.Violations.Keys);
+        Assert.Contains(Service.Lives.Values, life => life.Parts.Log?.Report().Counters.Refused > 0);
     }
 
     private static void ReceiveUnsigned(ServiceNode node, PeerId origin, ulong number) =>
@@ -209,8 +210,9 @@ public sealed class HostileLogTests : ServiceTest
 
     private static void Receive(ServiceNode node, Envelope envelope, MessageForm form)
     {
-        var entry = new LogEntry(envelope.Stream, envelope.Sequence, envelope.Sequence, node.Life.Log.Now, envelope.Bytes, IsChunked: false);
-        node.Life.Do(() => node.Life.Log.Post(log => log.OnNews(new LogNews([(entry, form)], []))));
+        var entry = new LogEntry(envelope.Stream, envelope.Sequence, envelope.Sequence, node.Life.Parts.LogTime, envelope.Bytes, IsChunked: false);
+        node.Life.Do(() => node.Life.Parts.StartLog());
+        node.Life.Do(() => node.Life.Parts.Signal(new BroadcastsKept(new LogNews([(entry, form)], []), Waits: [], Bytes: 0)));
     }
 
     private void Distort(IMessage message)

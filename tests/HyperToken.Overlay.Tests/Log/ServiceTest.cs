@@ -1,6 +1,7 @@
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Simulation.Checking;
 using HyperToken.Simulation.Services;
 
 namespace HyperToken.Overlay.Tests.Log;
@@ -10,14 +11,14 @@ public abstract class ServiceTest
 {
     private protected Service Service { get; } = new() { LinkTimeout = TimeSpan.FromSeconds(1) };
 
-    private protected static IEnumerable<int> NumbersOf(CheckedSubscriber subscriber) => subscriber.Deliveries.Select(each => (int)each.Message.Number);
+    private protected static IEnumerable<int> NumbersOf(SimulatedSubscriber subscriber) => subscriber.Deliveries.Select(each => (int)each.Message.Number);
 
     private protected static LogGap GapOf(ServiceNode publisher, ulong first, ulong last) => new(publisher.Life.Contact.Id, first, last);
 
-    private protected static LogReport ReportOf(ServiceNode node) => node.Life.Log.Report();
+    private protected static LogReport ReportOf(ServiceNode node) => node.Life.Parts.Log!.Report();
 
     private protected static void Send(ServiceNode from, ServiceNode to, LogMessage message) =>
-        from.Life.Do(() => from.Life.Send(to.Life.Contact, new LogFrame(message)));
+        from.Life.Do(() => from.Life.Links.Send(to.Life.Contact, new LogFrame(message)));
 
     private protected ServiceNode Member(bool hasFile = false, bool knowsLog = true)
     {
@@ -35,22 +36,22 @@ public abstract class ServiceTest
         return node;
     }
 
-    private protected CheckedSubscriber Subscribe(ServiceNode node, TimeSpan ago = default)
+    private protected SimulatedSubscriber Subscribe(ServiceNode node, TimeSpan ago = default)
     {
-        var subscriber = node.Subscribe(ago);
+        var subscriber = node.Subscribe(SubscriptionKind.Named, topic: "", ago);
         Run(3);
         Assert.True(subscriber.HasBegun);
         return subscriber;
     }
 
-    private protected CheckedSubscriber SubscribeFromBeginning(ServiceNode node) => Subscribe(node, TimeSpan.MaxValue);
+    private protected SimulatedSubscriber SubscribeFromBeginning(ServiceNode node) => Subscribe(node, TimeSpan.MaxValue);
 
     /// <summary>Publishes ten messages a second.</summary>
     private protected void Publish(ServiceNode node, int count, int bytes = 10)
     {
         for (var i = 0; i < count; i++)
         {
-            node.Life.Publish(bytes);
+            node.Life.Application.Broadcast(bytes);
             Run(0.1);
         }
     }
@@ -65,6 +66,6 @@ public abstract class ServiceTest
     private protected void Run(double seconds)
     {
         Service.RunFor(TimeSpan.FromSeconds(seconds));
-        Assert.True(Service.Violations.Count == 0, string.Join(' ', Service.Violations));
+        Assert.True(Service.History.Violations.Count == 0, string.Join(' ', Service.History.Violations));
     }
 }

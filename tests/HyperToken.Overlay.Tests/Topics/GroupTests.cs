@@ -87,10 +87,10 @@ public sealed class GroupTests
         Assert.True(notBefore == 0 || nodes[0].Tasks.Count == 1);
         network.Run(within - notBefore);
         Assert.Equal([("for the first", false), ("order", isMarked)], nodes[0].Tasks.Select(task => (task.Text, task.IsMarked)));
-        Assert.Equal((false, isMarked ? 1 : 0), (delivery.IsConfirmed, nodes[0].Context.Counters.Repeated));
+        Assert.Equal((false, isMarked ? 1 : 0), (nodes[0].Confirmed.Contains(delivery), nodes[0].Context.Counters.Repeated));
 
         ConfirmAll(nodes[0]);
-        Assert.True(delivery.IsConfirmed);
+        Assert.True(nodes[0].Confirmed.Contains(delivery));
     }
 
     [Fact]
@@ -104,7 +104,7 @@ public sealed class GroupTests
             nodes[0].Do(router => router.Members.Confirm(nodes[0].Tasks[i].Task));
         }
 
-        Assert.All(deliveries, delivery => Assert.True(delivery.IsConfirmed));
+        Assert.All(deliveries, delivery => Assert.True(nodes[0].Confirmed.Contains(delivery)));
         Assert.Equal(64, nodes[0].Tasks.Count);
     }
 

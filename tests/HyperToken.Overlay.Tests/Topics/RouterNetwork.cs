@@ -6,6 +6,7 @@ using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Tests.Topics;
 
@@ -85,18 +86,19 @@ internal sealed class RouterNetwork(ulong seed = 1)
 }
 
 /// <summary>Hosts one router, and records what it delivers.</summary>
-internal sealed class RouterNode : ITopicOutput
+internal sealed class RouterNode : IRouterOutput, INodeOutput
 {
     private readonly RouterNetwork _network;
     private readonly TimeSpan _clockLead;
     private readonly Queue<Action> _later = [];
     private Instant _due;
+    private long _deliveries;
 
     public RouterNode(RouterNetwork network, TopicNode self, TimeSpan clockLead)
     {
         (_network, _clockLead) = (network, clockLead);
         Context = new TopicContext(new Contact(self.Id), self, network.Settings, new LogSettings(), this);
-        Router = new TopicRouter(Context);
+        Router = new TopicRouter(Context, this);
     }
 
     public PeerId Id => Context.Self.Id;
@@ -119,6 +121,9 @@ internal sealed class RouterNode : ITopicOutput
     /// <summary>The group whose subscription runs here.</summary>
     public GroupDispatcher? Dispatches { get; private set; }
 
+    /// <summary>The deliveries that the dispatcher has confirmed to the log.</summary>
+    public HashSet<long> Confirmed { get; } = [];
+
     public static byte[] PayloadOf(string topic, string text) => new TopicMessage(topic, 0, "", Encoding.UTF8.GetBytes(text), "").ToPayload();
 
     public void Do(Action<TopicRouter> input)
@@ -126,7 +131,7 @@ internal sealed class RouterNode : ITopicOutput
         Context.Now = _network.Now + _clockLead;
         input(Router);
         Router.Advance();
-        _due = Router.NextDeadline;
+        _due = Instant.Min(Context.TakeDeadline(), Router.NextDeadline);
     }
 
     public void Tick()
@@ -146,50 +151,51 @@ internal sealed class RouterNode : ITopicOutput
     });
 
     /// <summary>Does what the log does when the group's subscription has a message.</summary>
-    public Delivery Dispatch(string text)
+    public long Dispatch(string text)
     {
-        var delivery = new Delivery(new EnvelopeBody(Id, 1, 1, 0, TopicMessage.MessageType, PayloadOf(Dispatches!.Key.Topic, text)), default, new Track(null!));
-        Do(_ => Dispatches.OnDelivery(delivery, mayBeRepeated: false));
-        return delivery;
+        var message = new EnvelopeBody(Id, 1, 1, 0, TopicMessage.MessageType, PayloadOf(Dispatches!.Key.Topic, text));
+        Do(_ => Dispatches.Handle(new MessageDelivered(++_deliveries, message, MayBeRepeated: false)));
+        return _deliveries;
     }
 
-    void ITopicOutput.Send(PeerId to, SessionPacket packet)
+    void IRouterOutput.Send(PeerId to, SessionPacket packet)
     {
         Segments += packet.Segment.IsEmpty ? 0 : 1;
         _network.Send(this, to, packet);
     }
 
-    void ITopicOutput.Connect(Contact to)
+    void IRouterOutput.Connect(Contact to)
     {
     }
 
-    void ITopicOutput.Broadcast(ReadOnlyMemory<byte> payload) => Broadcasts.Add(TextOf(TopicMessage.TryRead(payload.Span)!));
+    void IRouterOutput.Broadcast(ReadOnlyMemory<byte> payload) => Broadcasts.Add(TextOf(TopicMessage.TryRead(payload.Span)!));
 
-    void ITopicOutput.Deliver(TopicMessage message) => Heard.Add(TextOf(message));
+    void IRouterOutput.Deliver(TopicMessage message) => Heard.Add(TextOf(message));
 
-    void ITopicOutput.Deliver(TopicMessage message, Registration to, bool isForAll) => Heard.Add(TextOf(message));
+    void IRouterOutput.Deliver(TopicMessage message, Registration to, bool isForAll) => Heard.Add(TextOf(message));
 
-    void ITopicOutput.Deliver(TopicMessage message, OpenTask task, bool mayBeRepeated) => Tasks.Add((TextOf(message), mayBeRepeated, task));
+    void IRouterOutput.Deliver(TopicMessage message, OpenTask task) => Tasks.Add((TextOf(message), task.MayBeRepeated, task));
 
-    void ITopicOutput.StartSubscription(GroupDispatcher group, Instant since)
+    void INodeOutput.Signal(NodeSignal signal)
     {
-        Assert.DoesNotContain(_network.Nodes, node => node.Dispatches is not null);
-        Dispatches = group;
-        _later.Enqueue(group.OnBegun);
-    }
-
-    void ITopicOutput.StopSubscription(GroupDispatcher group) => _later.Enqueue(() =>
-    {
-        Dispatches = null;
-        group.OnEnded();
-    });
-
-    void ITopicOutput.WakeLog()
-    {
-    }
-
-    void ITopicOutput.Warn(string subject, string message)
-    {
+        switch (signal)
+        {
+            case LogRequest { Request: StartSubscription { Key: var key } }:
+                Assert.DoesNotContain(_network.Nodes, node => node.Dispatches is not null);
+                Dispatches = Router.Groups.Find(key.Topic, key.Name)!;
+                _later.Enqueue(() => Dispatches.Handle(new SubscriptionBegun()));
+                break;
+            case LogRequest { Request: StopSubscriptions }:
+                _later.Enqueue(() =>
+                {
+                    Dispatches!.Handle(new SubscriptionEnded());
+                    Dispatches = null;
+                });
+                break;
+            case DeliverySettled { Outcome: DeliveryOutcome.Confirmed } settled:
+                Confirmed.Add(settled.Delivery);
+                break;
+        }
     }
 
     private static string TextOf(TopicMessage message) => Encoding.UTF8.GetString(message.Content.Span);

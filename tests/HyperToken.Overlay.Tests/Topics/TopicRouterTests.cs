@@ -66,13 +66,13 @@ public sealed class TopicRouterTests
     public void A_sync_should_end_when_all_nodes_know_the_subscription_and_not_wait_for_a_silent_one()
     {
         var network = new RouterNetwork();
-        var (nodes, isSynced) = (network.Start(4), false);
+        var (nodes, sync) = (network.Start(4), 0UL);
         nodes[3].IsCutOff = true;
         nodes[0].Register(Topic, "tea");
-        nodes[0].Do(router => router.AfterSync(() => isSynced = true));
-        Assert.False(isSynced);
+        nodes[0].Do(router => sync = router.Sync());
+        Assert.False(nodes[0].Router.IsSynced(sync));
 
-        network.RunUntil(() => isSynced);
+        network.RunUntil(() => nodes[0].Router.IsSynced(sync));
         Assert.Equal([1, 1, 1, 0], nodes.Select(node => node.Router.Registry.SubscribersOf("tea").Count()));
     }
 
@@ -108,7 +108,7 @@ public sealed class TopicRouterTests
         var nodes = network.Start(2);
         nodes[1].Do(router => router.OnOlderNeighbour(default));
         network.Run(1);
-        nodes[1].Do(router => router.ForgetOlderPeers(static _ => true));
+        nodes[1].Do(router => router.ForgetOlderPeer(default));
         network.Run(100);
         nodes[0].Publish("tea", "still");
         network.Run(30);

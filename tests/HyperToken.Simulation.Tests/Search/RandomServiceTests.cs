@@ -9,9 +9,9 @@ public sealed class RandomServiceTests
     public void Services_keep_every_invariant_through_marks_gaps_and_large_messages()
     {
         Service[] services = [.. Enumerable.Range(101, 25).Select(Run)];
-        CheckedSubscriber[] subscribers = [.. services.SelectMany(SubscribersOf)];
+        SimulatedSubscriber[] subscribers = [.. services.SelectMany(SubscribersOf)];
 
-        Assert.Empty(services.SelectMany(service => service.Violations));
+        Assert.Empty(services.SelectMany(service => service.History.Violations));
         Assert.Contains(subscribers, subscriber => subscriber.Gaps.Count > 0);
         Assert.Contains(subscribers, subscriber => subscriber.Deliveries.Any(each => each.IsMarked));
         Assert.Contains(subscribers, subscriber => subscriber.Deliveries.Any(each => each.Message.Bytes > 256 << 10));
@@ -26,7 +26,7 @@ public sealed class RandomServiceTests
         static string DeliveriesOf(int seed) => string.Join(' ', SubscribersOf(Run(seed)).SelectMany(subscriber => subscriber.Deliveries));
     }
 
-    private static IEnumerable<CheckedSubscriber> SubscribersOf(Service service) => service.Nodes.Select(node => node.Subscriber).OfType<CheckedSubscriber>();
+    private static IEnumerable<SimulatedSubscriber> SubscribersOf(Service service) => service.Nodes.SelectMany(node => node.Subscribers);
 
     private static Service Run(int seed)
     {

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Status;
@@ -102,10 +103,8 @@ internal readonly record struct Interest(bool IsCompanion = false, bool WantsBat
 {
     public bool Covers(string type, string? clientId) => OnlyType is null ? IsCompanion || !IsOfCompanions(type, clientId) : OnlyType == type;
 
-    /// <summary>Relays, topics, status and claims have messages of their own, which would mean nothing to the application.</summary>
-    public static bool IsOfCompanions(string type, string? clientId) =>
-        type is TopicMessage.MessageType or StatusQuestion.MessageType or ClaimConflict.MessageType
-        || (type == RelayComponent.MessageType && clientId is null);
+    /// <summary>Whether a message belongs to relays, topics, status or claims.</summary>
+    public static bool IsOfCompanions(string type, string? clientId) => !MessageFilter.IsForApplication(type, clientId);
 }
 
 /// <summary>The messages that one read of a link has brought.</summary>

@@ -127,7 +127,7 @@ internal sealed class HeadExchange(LogContext context, StreamCatalog catalog, Lo
     private void WarnOfTwin()
     {
         _twinUntil = context.Now + (5 * Interval);
-        context.Output.Warn(
+        context.Warn(
             nameof(HasTwin),
             $"Another live node is named '{context.Settings.NodeName}' too, so both may miss messages after a restart. Give each its own hypertoken.log.node-name.");
     }

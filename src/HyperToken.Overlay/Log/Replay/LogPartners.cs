@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Log;
 
@@ -131,12 +132,12 @@ internal sealed class LogPartners(LogContext context)
             _dialAt = context.Now + DialInterval;
 
         foreach (var peer in All.Where(each => each is { IsLinked: false, Node: null, Contact.IsDialable: true } && (dialsAgain || !before.Contains(each))))
-            context.Output.Connect(peer.Contact);
+            context.Signal(new Connect(peer.Contact));
 
         foreach (var member in _unlinked.Where(each => dialsAgain || each.WantedSince == Instant.Never))
         {
             member.WantedSince = Instant.Min(member.WantedSince, context.Now);
-            context.Output.ConnectToMember(member.Node);
+            context.Signal(new ConnectToMember(member.Node));
         }
     }
 
@@ -147,7 +148,7 @@ internal sealed class LogPartners(LogContext context)
         if (context.Now >= _lookUpAt)
         {
             _lookUpAt = context.Now + LookUpInterval;
-            context.Output.LookUp(DirectoryId);
+            context.Signal(new FindDirectory(DirectoryId));
         }
 
         return Known.Where(peer => peer.IsLinked && Trusts(peer)).Take(Neighbours).Union((_directory ?? []).Where(Trusts));

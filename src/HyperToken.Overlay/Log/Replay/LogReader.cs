@@ -150,7 +150,7 @@ internal sealed class LogReader(
             return true;
         }
 
-        if (context.Now < hole.AskAt || chunks.IsArriving(hole.Stream.Id, hole.First) || fetcher.TryFill(hole))
+        if (!context.HasCome(hole.AskAt) || chunks.IsArriving(hole.Stream.Id, hole.First) || fetcher.TryFill(hole))
             return false;
 
         if (PrecedesStart(hole))
@@ -171,7 +171,7 @@ internal sealed class LogReader(
 
         // The file is searched again too, because a read may have failed.
         track.Searched = default;
-        OpenHole(track).AskAt = context.Now + AskAgainAfter;
+        context.WakeAt(OpenHole(track).AskAt = context.Now + AskAgainAfter);
         return false;
     }
 

@@ -18,13 +18,13 @@ internal sealed class LogRequests(LogContext context)
     {
         request.Request = ++_number;
         _open.Add(_number, (peer, context.Now + Timeout, onAnswer));
-        context.Output.Send(peer.Contact, new LogFrame(request));
+        Send(peer, request);
     }
 
     public void Answer(LogPeer peer, LogMessage request, LogMessage answer)
     {
         answer.Request = request.Request;
-        context.Output.Send(peer.Contact, new LogFrame(answer));
+        Send(peer, answer);
     }
 
     public void OnAnswer(LogPeer from, LogMessage answer)
@@ -46,5 +46,13 @@ internal sealed class LogRequests(LogContext context)
             request.Peer.SilentSince = Instant.Min(request.Peer.SilentSince, context.Now);
             request.OnAnswer(null);
         }
+    }
+
+    private void Send(LogPeer to, LogMessage message)
+    {
+        if ((message.KeepCursor ?? message.Kept?.Cursor)?.CalculateSize() > context.Peer.Broadcast.MaxFramePayloadBytes)
+            context.Warn(nameof(Send), "hypertoken.max-frame takes effect: a cursor is too long to be sent to other members");
+        else if (to.KnowsLog)
+            context.Signal(new SendLogFrame(to.Contact.Id, new LogFrame(message)));
     }
 }

@@ -9,8 +9,8 @@ internal sealed class DiskCopies(LogContext context, StreamCatalog catalog, LogF
 {
     private static readonly TimeSpan AskInterval = TimeSpan.FromMilliseconds(10);
 
-    private readonly Dictionary<(StreamId, ulong), DiskWait> _unsealed = [];
-    private readonly List<(DiskWait Wait, HashSet<LogPeer> Holders)> _spreading = [];
+    private readonly Dictionary<(StreamId, ulong), Waiting> _unsealed = [];
+    private readonly List<(Waiting Wait, HashSet<LogPeer> Holders)> _spreading = [];
     private readonly HashSet<LogPeer> _asked = [];
 
     public Instant NextDeadline { get; private set; } = Instant.Never;
@@ -18,11 +18,12 @@ internal sealed class DiskCopies(LogContext context, StreamCatalog catalog, LogF
     private int OwnCopies => file is null ? 0 : 1;
 
     /// <summary>Begins a wait. Call it before the message's entry arrives.</summary>
-    public void Add(DiskWait wait) => _unsealed.Add((wait.Stream, wait.Number), wait);
+    public void Add(DiskWait wait) =>
+        _unsealed.Add((wait.Stream, wait.Number), new Waiting(wait, wait.Limit is { } limit ? context.Now + limit : Instant.Never));
 
     public void OnOwnEntry(LogEntry entry)
     {
-        var waits = new List<DiskWait>();
+        var waits = new List<Waiting>();
         for (var number = entry.First; number <= entry.Last && _unsealed.Count > 0; number++)
         {
             if (_unsealed.Remove((entry.Stream, number), out var wait))
@@ -83,13 +84,13 @@ internal sealed class DiskCopies(LogContext context, StreamCatalog catalog, LogF
         }
     }
 
-    private void OnCommitted(List<DiskWait> waits, IOException? failure)
+    private void OnCommitted(List<Waiting> waits, IOException? failure)
     {
         foreach (var wait in waits)
         {
             if (failure is not null || wait.Copies <= OwnCopies)
             {
-                wait.End(failure);
+                End(wait, failure);
                 continue;
             }
 
@@ -112,35 +113,35 @@ internal sealed class DiskCopies(LogContext context, StreamCatalog catalog, LogF
             foreach (var (_, holders) in open.IntersectBy(answer?.OnDisk?.Numbers ?? [], each => each.Wait.Number))
                 holders.Add(peer);
 
-            _spreading.FindAll(HasEnough).ForEach(each => each.Wait.End(failure: null));
+            _spreading.FindAll(HasEnough).ForEach(each => End(each.Wait, failure: null));
             _spreading.RemoveAll(HasEnough);
         });
     }
 
-    private bool HasEnough((DiskWait Wait, HashSet<LogPeer> Holders) message) => OwnCopies + FilesOf(message.Holders) >= message.Wait.Copies;
+    private bool HasEnough((Waiting Wait, HashSet<LogPeer> Holders) message) => OwnCopies + FilesOf(message.Holders) >= message.Wait.Copies;
 
-    private void Fail(Func<DiskWait, bool> fails, Func<DiskWait, int, Exception> cause)
+    private void Fail(Func<Waiting, bool> fails, Func<Waiting, int, Exception> cause)
     {
         foreach (var (key, wait) in _unsealed.Where(each => fails(each.Value)))
         {
             _unsealed.Remove(key);
-            wait.End(cause(wait, 0));
+            End(wait, cause(wait, 0));
         }
 
         foreach (var (wait, holders) in _spreading.Where(each => fails(each.Wait)))
-            wait.End(cause(wait, OwnCopies + FilesOf(holders)));
+            End(wait, cause(wait, OwnCopies + FilesOf(holders)));
 
         _spreading.RemoveAll(each => fails(each.Wait));
     }
-}
 
-/// <summary>A publisher's wait for one message.</summary>
-/// <param name="Stream">The message's stream.</param>
-/// <param name="Number">Its number.</param>
-/// <param name="Copies">How many files must have it, the publisher's own included.</param>
-/// <param name="Deadline">The time at which the wait fails.</param>
-internal abstract record DiskWait(StreamId Stream, ulong Number, int Copies, Instant Deadline)
-{
-    /// <summary>Is called once, with null on success.</summary>
-    public abstract void End(Exception? failure);
+    private void End(Waiting wait, Exception? failure) => context.Signal(new DiskWaitEnded(wait.Request, failure));
+
+    private readonly record struct Waiting(DiskWait Request, Instant Deadline)
+    {
+        public StreamId Stream => Request.Stream;
+
+        public ulong Number => Request.Number;
+
+        public int Copies => Request.Copies;
+    }
 }

@@ -150,6 +150,6 @@ internal sealed class LogFile
     private void Report(IOException failure)
     {
         _context.Counters.FileFailures++;
-        _context.Output.Warn(nameof(LogFile), failure.Message);
+        _context.Warn(nameof(LogFile), failure.Message);
     }
 }

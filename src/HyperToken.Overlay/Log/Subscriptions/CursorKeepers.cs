@@ -174,7 +174,7 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, LogPartne
             _kept.Remove(oldest);
             _bytes -= dropped.Bytes;
             context.Counters.Dropped++;
-            context.Output.Warn(nameof(MaxCursors), $"This node keeps too many cursors, and drops that of subscription {KeyOf(oldest)} on {oldest.Node}.");
+            context.Warn(nameof(MaxCursors), $"This node keeps too many cursors, and drops that of subscription {KeyOf(oldest)} on {oldest.Node}.");
         }
 
         return true;

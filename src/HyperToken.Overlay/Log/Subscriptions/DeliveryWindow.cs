@@ -8,13 +8,14 @@ internal sealed class DeliveryWindow(LogContext context)
     private const int MaxBytes = 16 << 20;
 
     private readonly Queue<Delivery> _deliveries = [];
+    private readonly Dictionary<long, Delivery> _unconfirmed = [];
     private long _bytes;
     private Instant _movedAt;
     private int _timeouts;
 
     public bool HasRoom => _deliveries.Count < context.Settings.MaxUnconfirmed && _bytes < MaxBytes;
 
-    public IEnumerable<Delivery> Unconfirmed => _deliveries.Where(delivery => !delivery.IsConfirmed);
+    public IEnumerable<Delivery> Unconfirmed => _deliveries.Where(delivery => _unconfirmed.ContainsKey(delivery.Number));
 
     /// <summary>The number of all deliveries so far.</summary>
     public long Added => Removed + _deliveries.Count;
@@ -22,18 +23,25 @@ internal sealed class DeliveryWindow(LogContext context)
     /// <summary>The number of deliveries before the oldest unconfirmed one.</summary>
     public long Removed { get; private set; }
 
-    public void Add(Delivery delivery)
+    public Delivery Add(EnvelopeBody message, Instant at, Track track)
     {
         if (_deliveries.Count == 0)
             RestartTimeout();
 
+        var delivery = new Delivery(context.NextDelivery(), message, at, track, track.Position);
         _deliveries.Enqueue(delivery);
-        _bytes += delivery.Message.Payload.Length;
+        _unconfirmed.Add(delivery.Number, delivery);
+        _bytes += message.Payload.Length;
+        return delivery;
     }
 
-    public void RemoveConfirmed()
+    /// <summary>Returns a delivery, or null if it is confirmed or belongs to an earlier run of the subscription.</summary>
+    public Delivery? Find(long number) => _unconfirmed.GetValueOrDefault(number);
+
+    public void Confirm(Delivery delivery)
     {
-        while (_deliveries.TryPeek(out var oldest) && oldest.IsConfirmed)
+        _unconfirmed.Remove(delivery.Number);
+        while (_deliveries.TryPeek(out var oldest) && !_unconfirmed.ContainsKey(oldest.Number))
         {
             _bytes -= _deliveries.Dequeue().Message.Payload.Length;
             Removed++;
@@ -49,7 +57,7 @@ internal sealed class DeliveryWindow(LogContext context)
     /// </summary>
     public bool TakeTimeout()
     {
-        if (_deliveries.Count == 0 || context.Now - _movedAt < context.Settings.ConfirmTimeout * (1L << _timeouts))
+        if (_deliveries.Count == 0 || !context.HasCome(_movedAt + (context.Settings.ConfirmTimeout * (1L << _timeouts))))
             return false;
 
         (_movedAt, _timeouts) = (context.Now, _timeouts + 1);
@@ -62,24 +70,13 @@ internal sealed class DeliveryWindow(LogContext context)
 }
 
 /// <summary>A message that a subscriber has to confirm.</summary>
-internal sealed class Delivery(EnvelopeBody message, Instant at, Track track)
+/// <param name="Number">Names it among all deliveries of this log.</param>
+/// <param name="Message">The message.</param>
+/// <param name="At">The time of its arrival.</param>
+/// <param name="Track">Its stream.</param>
+/// <param name="Before">The position of that track before the message.</param>
+internal sealed record Delivery(long Number, EnvelopeBody Message, Instant At, Track Track, Position Before)
 {
-    private volatile bool _isConfirmed;
-    private volatile bool _isReturned;
-
-    public EnvelopeBody Message => message;
-
-    public Instant At => at;
-
-    public Track Track { get; } = track;
-
-    public Position Before { get; } = track.Position;
-
-    public bool IsConfirmed => _isConfirmed;
-
-    /// <summary>Whether a stopping subscriber has given it back unhandled. Any thread may set this.</summary>
-    public bool IsReturned { get => _isReturned; set => _isReturned = value; }
-
-    /// <summary>Any thread may call this. The log notices it in its next <see cref="LogComponent.Advance"/>.</summary>
-    public void Confirm() => _isConfirmed = true;
+    /// <summary>Whether a stopping subscriber has given it back unhandled.</summary>
+    public bool IsReturned { get; set; }
 }

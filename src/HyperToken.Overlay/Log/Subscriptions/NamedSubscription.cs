@@ -1,11 +1,12 @@
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Log;
 
 /// <summary>Finds its cursor, and from there hands a subscriber the messages that it wants, a bounded number at a time.</summary>
 internal sealed class NamedSubscription(
-    LogContext context, SubscriptionKey key, ReaderStart start, StreamCatalog catalog, CursorKeepers keepers, Func<ReaderStart, Action<LogGap>, LogReader> newReader)
+    LogContext context, SubscriptionKey key, ReaderStart start, StreamCatalog catalog, CursorKeepers keepers, LogReaders readers)
 {
     /// <summary>The longest time that an orderly stop takes. It fits into a phase of Akka.NET's shutdown.</summary>
     public static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(4.5);
@@ -16,10 +17,13 @@ internal sealed class NamedSubscription(
     private readonly CursorSearch _search =
         new(new CursorName { Node = key.IsGroup ? "" : context.Settings.NodeName, Topic = key.Topic, Name = key.Name, IsGroup = key.IsGroup });
     private readonly DeliveryWindow _window = new(context);
+    private readonly MessageFilter _filter = new(key.Topic);
+    private StartSubscription? _subscriber;
     private CursorWriter? _cursor;
     private (LogEntry Entry, EnvelopeBody[]? Messages)? _opened;
     private Instant _stoppedAt = Instant.Never;
     private bool _isAnnounced;
+    private bool _wasAnnounced;
     private bool _isDrained;
     private bool _hasMore;
     private long _gaps;
@@ -29,15 +33,12 @@ internal sealed class NamedSubscription(
     /// <summary>Null until the search for the cursor has ended.</summary>
     public LogReader? Reader { get; private set; }
 
-    public ILogSubscriber? Subscriber { get; private set; }
+    public HostRef? Subscriber => _subscriber?.Subscriber;
 
     public bool IsStopping => _stoppedAt != Instant.Never;
 
     /// <summary>Whether it has stopped, and has saved its cursor or given up.</summary>
     public bool HasEnded { get; private set; }
-
-    /// <summary>Whether it waits for something that only time may bring.</summary>
-    public bool IsWaiting => IsStopping || Reader is null || (Reader.IsBehind && IsDelivering);
 
     public Instant NextDeadline => _hasMore ? Instant.Zero : _cursor?.NextDeadline ?? Instant.Never;
 
@@ -46,27 +47,60 @@ internal sealed class NamedSubscription(
     private bool IsDelivering => Subscriber is not null && !IsStopping;
 
     /// <summary>Sets the subscriber. It gets the unconfirmed messages of the one before, which it replaces.</summary>
-    public void Attach(ILogSubscriber subscriber)
+    public void Attach(StartSubscription subscriber)
     {
         Detach();
-        (Subscriber, _stoppedAt, _isAnnounced, _isDrained) = (subscriber, Instant.Never, false, false);
+        (_subscriber, _stoppedAt, _isAnnounced, _isDrained) = (subscriber, Instant.Never, false, false);
         _window.RestartTimeout();
-        Gaps.Repeat(subscriber);
-        Repeat(subscriber);
+        Gaps.Reset();
+        foreach (var gap in Gaps.All)
+            Report(gap);
+
+        Redeliver();
     }
 
     public void Detach()
     {
-        Subscriber?.OnEnded();
-        Subscriber = null;
+        Tell(new SubscriptionEnded());
+        _subscriber = null;
     }
 
     /// <summary>Delivers no more, waits for the open confirmations, and saves the cursor.</summary>
     public void Stop()
     {
         _stoppedAt = Instant.Min(_stoppedAt, context.Now);
-        Subscriber?.OnStopping();
+        Tell(new SubscriptionStopping());
     }
+
+    public void Close()
+    {
+        if (Reader is not null)
+            readers.Close(Reader);
+
+        Detach();
+    }
+
+    /// <summary>A message that the subscriber cannot read is a gap. It would hold up all later ones otherwise.</summary>
+    public void Settle(long number, DeliveryOutcome outcome)
+    {
+        if (_window.Find(number) is not { Message: var message } delivery)
+            return;
+
+        if (outcome == DeliveryOutcome.Unreadable)
+        {
+            var gap = new LogGap(message.Origin, message.Sequence, message.Sequence, IsUnreadable: true);
+            _gaps++;
+            Gaps.Add(gap);
+            Gaps.OnTold(gap);
+        }
+
+        if (outcome == DeliveryOutcome.Returned)
+            delivery.IsReturned = true;
+        else
+            _window.Confirm(delivery);
+    }
+
+    public void OnGapHeard(LogGap gap) => Gaps.OnTold(gap);
 
     /// <summary>Saves the cursor at once, because the log is about to close.</summary>
     public void SaveLast()
@@ -80,7 +114,6 @@ internal sealed class NamedSubscription(
         if (_cursor is null && keepers.Search(_search))
             Begin();
 
-        _window.RemoveConfirmed();
         if (Subscriber is not null)
             Gaps.RemoveHeard(isEnding: IsStopping);
 
@@ -91,8 +124,8 @@ internal sealed class NamedSubscription(
             return;
         }
 
-        if (_cursor is { HasBegun: true } && Subscriber is { } subscriber)
-            Deliver(subscriber, _cursor, Reader!);
+        if (_cursor is { HasBegun: true } && Subscriber is not null)
+            Deliver(_cursor, Reader!);
 
         var isDue = _cursor?.NextDeadline <= context.Now;
         _cursor?.Advance(wantsMore: IsDelivering);
@@ -125,7 +158,7 @@ internal sealed class NamedSubscription(
 
         // After the clock was set back, new messages would look older than the subscription.
         start = cursor.Saved > context.Now.Micros ? default : new ReaderStart(new Instant(cursor.Since), new Instant(cursor.Created));
-        Reader = newReader(start, OnGap);
+        Reader = readers.Open(start, OnGap);
         _cursor = new CursorWriter(context, keepers, cursor, Reader, _window, Gaps);
         foreach (var saved in cursor.Streams)
         {
@@ -145,16 +178,19 @@ internal sealed class NamedSubscription(
             OnGap(LogGap.Unknown);
     }
 
-    private void Deliver(ILogSubscriber subscriber, CursorWriter cursor, LogReader reader)
+    private void Deliver(CursorWriter cursor, LogReader reader)
     {
         if (!_isAnnounced)
-            subscriber.OnBegun(isNew: _search.Best is null);
-
-        _isAnnounced = true;
-        if (subscriber.MayLoseMessages && _window.TakeTimeout())
         {
-            context.Output.Warn($"{key}", $"Subscription {key} has not confirmed a message in time, and gets it again. Does the subscriber call Confirm()?");
-            Repeat(subscriber);
+            context.Signal(new CursorSought(key, _search.Best is null && !_wasAnnounced ? SubscriptionOrigin.New : SubscriptionOrigin.Cursor));
+            Tell(new SubscriptionBegun());
+        }
+
+        _isAnnounced = _wasAnnounced = true;
+        if (_subscriber!.MayLoseMessages && _window.TakeTimeout())
+        {
+            context.Warn($"{key}", $"Subscription {key} has not confirmed a message in time, and gets it again. Does the subscriber call Confirm()?");
+            Redeliver();
         }
 
         for (var budget = LogComponent.EntriesPerTurn; _window.HasRoom && reader.Peek() is var (track, entry); budget--)
@@ -168,7 +204,7 @@ internal sealed class NamedSubscription(
 
             if (_opened!.Value.Messages is not { } messages || (messages[0].Sequence, messages[^1].Sequence) != (entry.First, entry.Last))
                 reader.Skip(track, entry.Last);
-            else if (!TryDeliver(messages.AsSpan((int)(track.Next - entry.First)), entry.At, track, subscriber, cursor))
+            else if (!TryDeliver(messages.AsSpan((int)(track.Next - entry.First)), entry.At, track, cursor))
                 return;
 
             _opened = null;
@@ -176,21 +212,20 @@ internal sealed class NamedSubscription(
     }
 
     /// <summary>Returns false if the window or the lease ends before the messages do.</summary>
-    private bool TryDeliver(ReadOnlySpan<EnvelopeBody> messages, Instant at, Track track, ILogSubscriber subscriber, CursorWriter cursor)
+    private bool TryDeliver(ReadOnlySpan<EnvelopeBody> messages, Instant at, Track track, CursorWriter cursor)
     {
         var lease = cursor.LeaseOf(track);
         foreach (var message in messages)
         {
-            if (subscriber.Wants(message))
+            if (_filter.Wants(message))
             {
                 if (message.Sequence > lease.Granted)
                     cursor.Hurry();
                 if (message.Sequence > lease.Granted || !_window.HasRoom)
                     return false;
 
-                var delivery = new Delivery(message, at, track);
-                _window.Add(delivery);
-                Hand(delivery, subscriber, mayBeRepeated: message.Sequence <= lease.Used || at < cursor.MarkUntil);
+                var mayBeRepeated = message.Sequence <= lease.Used || at < cursor.MarkUntil;
+                Tell(new MessageDelivered(_window.Add(message, at, track).Number, message, mayBeRepeated));
                 lease.Used = Math.Max(lease.Used, message.Sequence);
             }
 
@@ -201,43 +236,47 @@ internal sealed class NamedSubscription(
         return true;
     }
 
-    private void Repeat(ILogSubscriber subscriber)
+    private void Redeliver()
     {
         foreach (var delivery in _window.Unconfirmed)
         {
             delivery.IsReturned = false;
-            Hand(delivery, subscriber, mayBeRepeated: true);
+            Tell(new MessageDelivered(delivery.Number, delivery.Message, MayBeRepeated: true));
         }
     }
 
-    /// <summary>A message that the subscriber cannot read is a gap. It would hold up all later ones otherwise.</summary>
-    private void Hand(Delivery delivery, ILogSubscriber subscriber, bool mayBeRepeated)
+    private void Tell(SubscriberSignal signal)
     {
-        if (subscriber.TryDeliver(delivery, mayBeRepeated))
-            return;
+        if (_subscriber is not null)
+            context.Signal(signal.For(key, _subscriber.Subscriber));
+    }
 
-        OnGap(new LogGap(delivery.Message.Origin, delivery.Message.Sequence, delivery.Message.Sequence, IsUnreadable: true));
-        delivery.Confirm();
-        _hasMore = true;
+    /// <summary>A group's dispatcher may have no member to tell, so it says when it has told one.</summary>
+    private void Report(LogGap gap)
+    {
+        Tell(new GapFound(gap));
+        if (_subscriber is not null && !key.IsGroup)
+            Gaps.OnTold(gap);
     }
 
     private void OnGap(LogGap gap)
     {
         _gaps++;
-        Gaps.Add(gap, Subscriber);
+        Gaps.Add(gap);
+        Report(gap);
         if (gap.IsUnreadable)
             return;
 
         var lost = gap.Last == 0 ? "an unknown number of broadcasts" : $"broadcasts {gap.First} to {gap.Last} of {gap.Publisher?.ShortId ?? "a publisher"}";
-        context.Output.Warn($"gap {key}", $"Subscription {key} has missed {lost}, which no peer keeps any more. A file keeps them longer: see hypertoken.log.");
+        context.Warn($"gap {key}", $"Subscription {key} has missed {lost}, which no peer keeps any more. A file keeps them longer: see hypertoken.log.");
     }
 
     private bool TryEnd()
     {
         var open = Subscriber is null ? 0 : _window.Unconfirmed.Count(delivery => !delivery.IsReturned);
-        var isDrained = open == 0 || context.Now >= _stoppedAt + DrainLimit;
+        var isDrained = open == 0 || context.HasCome(_stoppedAt + DrainLimit);
         if (isDrained && !_isDrained && open > 0)
-            context.Output.Warn($"stop {key}", $"Subscription {key} stops with {open} unconfirmed messages, which will come again. Lower hypertoken.log.max-unconfirmed for slow subscribers.");
+            context.Warn($"stop {key}", $"Subscription {key} stops with {open} unconfirmed messages, which will come again. Lower hypertoken.log.max-unconfirmed for slow subscribers.");
 
         if (isDrained && !_isDrained)
             _cursor?.Overtake();
@@ -246,29 +285,6 @@ internal sealed class NamedSubscription(
 
         _isDrained = isDrained;
         _cursor?.Advance(wantsMore: false);
-        return (isDrained && _cursor is { IsSaved: true } or { HasFailed: true }) || context.Now >= _stoppedAt + (_cursor is null ? DrainLimit / 3 : StopLimit);
+        return (isDrained && _cursor is { IsSaved: true } or { HasFailed: true }) || context.HasCome(_stoppedAt + (_cursor is null ? DrainLimit / 3 : StopLimit));
     }
-}
-
-/// <summary>The receiver of a named subscription. No call may enter the log again.</summary>
-internal interface ILogSubscriber
-{
-    /// <summary>Whether a message can get lost in it, as in an actor that crashes. Then unconfirmed messages come again.</summary>
-    bool MayLoseMessages { get; }
-
-    bool Wants(EnvelopeBody message);
-
-    /// <summary>The cursor is saved, so the subscription survives a crash from now on.</summary>
-    void OnBegun(bool isNew);
-
-    /// <summary>Returns false if this node cannot read the message.</summary>
-    bool TryDeliver(Delivery delivery, bool mayBeRepeated);
-
-    void OnGap(LogGap gap);
-
-    /// <summary>The subscription waits for open confirmations, so the subscriber should begin nothing new.</summary>
-    void OnStopping();
-
-    /// <summary>Nothing more will come.</summary>
-    void OnEnded();
 }

@@ -10,6 +10,9 @@ internal sealed record LogGap(PeerId? Publisher, ulong First, ulong Last, bool I
 {
     public static readonly LogGap Unknown = new(Publisher: null, First: 0, Last: 0);
 
+    /// <summary>The number of messages, or null if it is unknown.</summary>
+    public long? Count => Last == 0 ? null : (long)(Last - First + 1);
+
     public static LogGap Of(CursorGap saved) => new(saved.Publisher.IsEmpty ? null : new PeerId(saved.Publisher.Span), saved.First, saved.Last, saved.IsUnreadable);
 
     public CursorGap ToSaved() => new() { Publisher = ByteString.CopyFrom(Publisher?.ToByteArray() ?? []), First = First, Last = Last, IsUnreadable = IsUnreadable };
@@ -17,7 +20,7 @@ internal sealed record LogGap(PeerId? Publisher, ulong First, ulong Last, bool I
 
 /// <summary>
 /// The gaps that a subscriber may not have heard of. They are saved with the cursor, so that a crash hides none. Nobody confirms a gap: it
-/// counts as heard a moment after the subscriber has confirmed all messages that came before it.
+/// counts as heard a moment after the subscriber was told of it and has confirmed all messages that came before it.
 /// </summary>
 internal sealed class OpenGaps(LogContext context, DeliveryWindow window)
 {
@@ -27,26 +30,19 @@ internal sealed class OpenGaps(LogContext context, DeliveryWindow window)
 
     public IEnumerable<LogGap> All => _open.Select(each => each.Gap);
 
-    /// <summary>Notes a gap, and reports it if there is a subscriber.</summary>
-    public void Add(LogGap gap, ILogSubscriber? subscriber)
+    /// <summary>Notes a gap. Beyond the limit, one of unknown extent stands for all further ones.</summary>
+    public void Add(LogGap gap)
     {
         if (_open.Count == LogFrame.MaxGaps)
-            _open[^1] = new OpenGap(LogGap.Unknown, window.Added);
+            _open[^1] = new OpenGap(LogGap.Unknown, window.Added) { Latest = gap };
         else
-            _open.Add(new OpenGap(gap, window.Added));
-
-        subscriber?.OnGap(gap);
+            _open.Add(new OpenGap(gap, window.Added) { Latest = gap });
     }
 
-    /// <summary>Reports all of them to a new subscriber, ahead of any message.</summary>
-    public void Repeat(ILogSubscriber subscriber)
-    {
-        foreach (var open in _open)
-        {
-            open.ReachedAt = Instant.Never;
-            subscriber.OnGap(open.Gap);
-        }
-    }
+    public void OnTold(LogGap gap) => _open.Find(each => !each.IsTold && (each.Latest == gap || each.Gap == gap))?.IsTold = true;
+
+    /// <summary>Notes that the subscriber is a new one, which knows of no gap yet.</summary>
+    public void Reset() => _open.ForEach(open => (open.IsTold, open.ReachedAt) = (false, Instant.Never));
 
     /// <summary>Forgets the gaps that the subscriber has heard of. Call it only while there is one.</summary>
     /// <param name="isEnding">Whether the subscription ends in order, and cannot wait a moment.</param>
@@ -55,14 +51,19 @@ internal sealed class OpenGaps(LogContext context, DeliveryWindow window)
         if (_open.Count == 0)
             return;
 
-        foreach (var open in _open.Where(each => window.Removed >= each.MessagesBefore))
+        foreach (var open in _open.Where(each => each.IsTold && window.Removed >= each.MessagesBefore))
             open.ReachedAt = Instant.Min(open.ReachedAt, context.Now);
 
-        _open.RemoveAll(open => open.ReachedAt + (isEnding ? TimeSpan.Zero : Moment) <= context.Now);
+        _open.RemoveAll(open => context.HasCome(open.ReachedAt + (isEnding ? TimeSpan.Zero : Moment)));
     }
 
     private sealed record OpenGap(LogGap Gap, long MessagesBefore)
     {
+        /// <summary>The last gap that it stands for.</summary>
+        public required LogGap Latest { get; init; }
+
+        public bool IsTold { get; set; }
+
         public Instant ReachedAt { get; set; } = Instant.Never;
     }
 }

@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Topics;
 
@@ -35,7 +36,7 @@ internal sealed class GroupDispatcher(TopicContext context, Registry registry, R
     public bool IsStopping => _phase == Phase.Stopping;
 
     /// <summary>Whether any input may let it take its next step.</summary>
-    public bool IsChanging => _phase is Phase.Claiming or Phase.Stopped;
+    public bool IsChanging => _phase is Phase.Claiming or Phase.Stopped || (_phase == Phase.Following && _retryAt > Instant.Zero);
 
     public IEnumerable<Listener> Members => registry.Like(RegistrationKind.Member, topic, name);
 
@@ -44,20 +45,34 @@ internal sealed class GroupDispatcher(TopicContext context, Registry registry, R
     /// <summary>Members of a cluster come first, because they keep each other's cursors.</summary>
     private bool IsOldest => Members.Select(member => member.Node).MinBy(node => (node.Member.Length == 0, node.Life, node.Id.Prefix)) == context.Self;
 
-    public void OnBegun() => _phase = _phase == Phase.Starting ? Phase.Running : _phase;
+    /// <summary>Takes a signal of the group's subscription.</summary>
+    public void Handle(SubscriberSignal signal)
+    {
+        switch (signal)
+        {
+            case MessageDelivered delivered:
+                tasks.Add(this, delivered);
+                break;
+            case SubscriptionBegun:
+                _phase = _phase == Phase.Starting ? Phase.Running : _phase;
+                break;
+            case SubscriptionEnded ended:
+                if (ended.Refusal is not null)
+                    context.Warn($"{Key}", $"This node cannot dispatch {Key}, and tries again: {ended.Refusal}");
 
-    public void OnDelivery(Delivery delivery, bool mayBeRepeated) => tasks.Add(this, delivery, mayBeRepeated);
-
-    public void OnEnded() => (_phase, _retryAt) = (Phase.Stopped, IsStopping ? Instant.Zero : context.Now + RetryAfter);
+                (_phase, _retryAt) = (Phase.Stopped, IsStopping ? Instant.Zero : context.Now + RetryAfter);
+                break;
+        }
+    }
 
     /// <summary>Takes the next step. Returns false when this node has nothing to do with the group any more.</summary>
     public bool Advance()
     {
         switch (_phase)
         {
-            case Phase.Following when IsOldest && context.Now >= _retryAt:
+            case Phase.Following when IsOldest && context.HasCome(_retryAt):
                 exchange.Register(Claim, 1);
-                (_phase, _claimSync) = (Phase.Claiming, exchange.Sync());
+                (_phase, _claimSync, _retryAt) = (Phase.Claiming, exchange.Sync(), Instant.Zero);
                 break;
             case Phase.Stopped:
             case Phase.Claiming when !IsOldest:
@@ -67,11 +82,11 @@ internal sealed class GroupDispatcher(TopicContext context, Registry registry, R
                 break;
             case Phase.Claiming when IsUncontested():
                 _phase = Phase.Starting;
-                context.Output.StartSubscription(this, _joinedAt);
+                context.Signal(new LogRequest(new StartSubscription(Key, HostRef.None, _joinedAt, Ago: TimeSpan.Zero)));
                 break;
             case Phase.Starting or Phase.Running when !IsOldest:
                 _phase = Phase.Stopping;
-                context.Output.StopSubscription(this);
+                context.Signal(new LogRequest(new StopSubscriptions(Key)));
                 break;
         }
 

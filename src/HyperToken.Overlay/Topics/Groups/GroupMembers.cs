@@ -3,7 +3,7 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>Hands dispatchers' messages to the members of groups on this node, and reports what has become of each.</summary>
-internal sealed class GroupMembers(TopicContext context, SessionTable sessions, Registry registry)
+internal sealed class GroupMembers(TopicContext context, IRouterOutput output, SessionTable sessions, Registry registry)
 {
     private readonly Queue<OpenTask> _open = [];
 
@@ -18,7 +18,7 @@ internal sealed class GroupMembers(TopicContext context, SessionTable sessions, 
         while (_open.TryPeek(out var oldest) && !IsOpen(oldest))
             _open.Dequeue();
 
-        var open = new OpenTask(dispatcher, task.Number, Registration.Of(task.To), context.Now);
+        var open = new OpenTask(dispatcher, task.Number, Registration.Of(task.To), context.Now) { MayBeRepeated = task.MayBeRepeated };
         if (message is null || registry.Find(context.Self, open.Member) is null)
         {
             Report(open, new GroupTaskResult { IsConfirmed = message is null });
@@ -26,7 +26,7 @@ internal sealed class GroupMembers(TopicContext context, SessionTable sessions, 
         }
 
         _open.Enqueue(open);
-        context.Output.Deliver(message, open, task.MayBeRepeated);
+        output.Deliver(message, open);
     }
 
     public void Confirm(OpenTask task) => Report(task, new GroupTaskResult { IsConfirmed = true });
@@ -53,5 +53,7 @@ internal sealed class GroupMembers(TopicContext context, SessionTable sessions, 
 /// <summary>A message that a member of a group on this node has to confirm.</summary>
 internal sealed record OpenTask(TopicNode Dispatcher, ulong Number, Registration Member, Instant At)
 {
+    public bool MayBeRepeated { get; init; }
+
     public bool IsReported { get; set; }
 }

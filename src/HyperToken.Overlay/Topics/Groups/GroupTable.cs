@@ -5,11 +5,9 @@ namespace HyperToken.Overlay.Topics;
 /// <summary>Holds a <see cref="GroupDispatcher"/> for each group that has a member on this node.</summary>
 internal sealed class GroupTable(TopicContext context, SessionTable sessions, Registry registry, RegistryExchange exchange)
 {
-    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
-
     private readonly Dictionary<(string Topic, string Name), GroupDispatcher> _groups = [];
     private readonly GroupTasks _tasks = new(context, sessions, registry);
-    private (long Version, Instant At) _looked;
+    private long _version;
 
     public int Count => _groups.Count;
 
@@ -25,19 +23,19 @@ internal sealed class GroupTable(TopicContext context, SessionTable sessions, Re
 
     public void Advance()
     {
-        var isDue = registry.GroupsVersion != _looked.Version || context.Now >= _looked.At + Tick;
-        if (isDue)
-        {
-            _looked = (registry.GroupsVersion, context.Now);
-            _tasks.TakeBackLate();
-        }
-
+        var hasChanged = registry.GroupsVersion != _version;
+        _version = registry.GroupsVersion;
+        _tasks.TakeBackLate(hasChanged);
         foreach (var (key, group) in _groups)
         {
-            if ((isDue || group.IsChanging) && !group.Advance())
+            if ((hasChanged || group.IsChanging) && !group.Advance())
                 _groups.Remove(key);
         }
 
         _tasks.HandOut();
+
+        // A step that has changed a claim may allow the next one.
+        if (registry.GroupsVersion != _version)
+            context.WakeAt(context.Now);
     }
 }

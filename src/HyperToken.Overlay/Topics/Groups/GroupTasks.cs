@@ -15,8 +15,9 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions, Re
     private readonly ConditionalWeakTable<Listener, Load> _loads = [];
     private List<Work> _waiting = [];
     private ulong _lastNumber;
+    private Instant _checkAt;
 
-    public void Add(GroupDispatcher group, Delivery delivery, bool mayBeRepeated) => _waiting.Add(new Work(group, delivery, mayBeRepeated));
+    public void Add(GroupDispatcher group, MessageDelivered delivered) => _waiting.Add(new Work(group, new Job(delivered), delivered.MayBeRepeated));
 
     /// <summary>Drops the messages of a group whose subscription has ended. Its next dispatcher reads them again.</summary>
     public void Forget(GroupDispatcher group)
@@ -36,8 +37,8 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions, Re
         {
             var load = LoadOf(assignment.Member);
             (load.AvoidUntil, load.LastConfirmed) = (Instant.Zero, (result.Number, context.Now));
-            assignment.Work.Delivery.Confirm();
-            context.Output.WakeLog();
+            assignment.Work.Delivery.IsConfirmed = true;
+            Settle(assignment.Work, DeliveryOutcome.Confirmed);
         }
         else if (!assignment.IsTakenBack)
         {
@@ -47,8 +48,12 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions, Re
     }
 
     /// <summary>An assignment that was taken back stays until its message is confirmed, because a late confirmation counts too.</summary>
-    public void TakeBackLate()
+    public void TakeBackLate(bool hasChanged)
     {
+        if (_assignments.Count == 0 || !(context.HasCome(_checkAt) || hasChanged))
+            return;
+
+        context.WakeAt(_checkAt = context.Now + TimeSpan.FromMilliseconds(100));
         foreach (var (number, assignment) in _assignments.ToArray())
         {
             // The time that a message waits in the mailbox, behind others that its member works off, does not count.
@@ -63,7 +68,7 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions, Re
             else if (!assignment.IsTakenBack && (node.IsGone || node.IsSilent || age >= context.Log.ConfirmTimeout))
             {
                 if (node is { IsGone: false, IsSilent: false })
-                    context.Output.Warn($"{work.Group.Key}", $"A member of {work.Group.Key} on {node.Name} has not confirmed a message in time. Does it call Confirm()?");
+                    context.Warn($"{work.Group.Key}", $"A member of {work.Group.Key} on {node.Name} has not confirmed a message in time. Does it call Confirm()?");
 
                 (assignment.IsTakenBack, LoadOf(assignment.Member).AvoidUntil) = (true, context.Now + (4 * context.Log.ConfirmTimeout));
                 _waiting.Add(work with { MayBeRepeated = true });
@@ -82,7 +87,7 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions, Re
             if (Choose(work.Group) is { } member)
                 Assign(work, member);
             else if (work.Group.IsStopping)
-                Return(work);
+                Settle(work, DeliveryOutcome.Returned);
             else
                 _waiting.Add(work);
         }
@@ -95,6 +100,7 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions, Re
     private void Assign(Work work, Listener member)
     {
         _assignments.Add(++_lastNumber, new Assignment(work, member) { Since = context.Now });
+        context.WakeAt(_checkAt);
         LoadOf(member).Open++;
         member.LastTurn = (long)_lastNumber;
         context.Counters.Repeated += work.MayBeRepeated ? 1 : 0;
@@ -103,17 +109,12 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions, Re
             Number = _lastNumber,
             To = member.Registration.ToMessage(),
             MayBeRepeated = work.MayBeRepeated,
-            Message = UnsafeByteOperations.UnsafeWrap(work.Delivery.Message.Payload),
+            Message = UnsafeByteOperations.UnsafeWrap(work.Delivery.Delivered.Message.Payload),
         };
         sessions.Send(member.Node, new SessionItem { Task = task });
     }
 
-    /// <summary>Lets the subscription end without waiting for a message that no member is left to confirm.</summary>
-    private void Return(Work work)
-    {
-        work.Delivery.IsReturned = true;
-        context.Output.WakeLog();
-    }
+    private void Settle(Work work, DeliveryOutcome outcome) => context.Signal(new DeliverySettled(work.Group.Key, work.Delivery.Delivered.Delivery, outcome));
 
     private void Remove(ulong number)
     {
@@ -123,7 +124,12 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions, Re
 
     private Load LoadOf(Listener member) => _loads.GetOrCreateValue(member);
 
-    private sealed record Work(GroupDispatcher Group, Delivery Delivery, bool MayBeRepeated);
+    private sealed record Job(MessageDelivered Delivered)
+    {
+        public bool IsConfirmed { get; set; }
+    }
+
+    private sealed record Work(GroupDispatcher Group, Job Delivery, bool MayBeRepeated);
 
     private sealed record Assignment(Work Work, Listener Member)
     {

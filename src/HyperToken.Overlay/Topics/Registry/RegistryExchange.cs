@@ -15,11 +15,11 @@ internal sealed class RegistryExchange(TopicContext context, SessionTable sessio
     private static readonly TimeSpan MaxAbsence = TimeSpan.FromDays(3650);
 
     private readonly HashSet<Registration> _changed = [];
-    private readonly Queue<(ulong Sync, Action Then)> _waiting = [];
     private ulong _lastSync = 1;
     private bool _wantsSync;
 
-    public bool IsWaiting => _waiting.Count > 0;
+    /// <summary>Whether <see cref="Flush"/> has something to send.</summary>
+    public bool HasChanges => _wantsSync || _changed.Count > 0;
 
     /// <summary>Sets the number of this node's actors under a registration.</summary>
     public void Register(Registration registration, int count)
@@ -42,14 +42,6 @@ internal sealed class RegistryExchange(TopicContext context, SessionTable sessio
 
     /// <summary>Whether all nodes but the silent ones have answered a sync.</summary>
     public bool IsSynced(ulong sync) => sessions.Nodes.All(node => node.Synced >= sync || node.IsSilent);
-
-    public void AfterSync(Action then) => _waiting.Enqueue((Sync(), then));
-
-    public void Advance()
-    {
-        while (_waiting.TryPeek(out var oldest) && IsSynced(oldest.Sync))
-            _waiting.Dequeue().Then();
-    }
 
     /// <summary>Gives the sessions the changes so far. Call it before anything that must not overtake them.</summary>
     public void Flush()

@@ -11,7 +11,7 @@ namespace HyperToken.Overlay.Topics;
 /// acknowledges them together. Links lose segments only when they break, so a sender never repeats one on a guess: it probes, and the
 /// receiver reports the gap. All topics share the session, so their messages share packets.
 /// </summary>
-internal sealed class Session(TopicContext context, PeerId peer, ulong number)
+internal sealed class Session(TopicContext context, IRouterOutput output, PeerId peer, ulong number)
 {
     /// <summary>A node that leaves a probe unanswered for this long holds nobody up any more.</summary>
     public static readonly TimeSpan SilentAfter = TimeSpan.FromSeconds(3);
@@ -58,14 +58,15 @@ internal sealed class Session(TopicContext context, PeerId peer, ulong number)
 
     public long UnsentBytes { get; private set; }
 
-    public bool IsSilent => SilentFor > SilentAfter;
+    public bool IsSilent => SilentFor >= SilentAfter;
 
     public TimeSpan SilentFor => context.Now - Instant.Min(_askedAt, context.Now);
 
     /// <summary>Whether the other side has acknowledged everything.</summary>
     public bool IsIdle => _unsent.Count + _unacknowledged.Count == 0;
 
-    public Instant NextDeadline => Instant.Min(_probeAt, _owed.Since + AckDelay);
+    public Instant NextDeadline =>
+        Instant.EarliestOf(_probeAt, _owed.Since + AckDelay, IsSilent ? Instant.Never : _askedAt + SilentAfter);
 
     /// <summary>When items that wait for more to travel with have to leave; null if there are none.</summary>
     public Instant? PausedUntil => _unsent.Count is > 0 and < EnoughItems && UnsentBytes < MaxSegmentBytes && context.Now < _pacer.NextSegmentAt ? _pacer.NextSegmentAt : null;
@@ -212,7 +213,7 @@ internal sealed class Session(TopicContext context, PeerId peer, ulong number)
 
     private void Send(ulong sent, byte[]? segment, bool isProbe = false, bool isLast = false)
     {
-        context.Output.Send(peer, new SessionPacket
+        output.Send(peer, new SessionPacket
         {
             Life = context.Self.Life,
             From = number,

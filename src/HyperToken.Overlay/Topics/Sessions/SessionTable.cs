@@ -8,13 +8,14 @@ namespace HyperToken.Overlay.Topics;
 /// Keeps a session with every other node. It greets the peer's neighbours, and each node introduces those that it knows. A session ends
 /// when its node leaves, restarts, is removed from the cluster, or has been silent for as long as messages are kept.
 /// </summary>
-internal sealed class SessionTable(TopicContext context, ISessionHandler handler)
+internal sealed class SessionTable(TopicContext context, IRouterOutput output, ISessionHandler handler)
 {
     public const int MaxNodes = 1000;
 
     /// <summary>Publishers wait while more than this waits for a node that answers.</summary>
     private const int FullBytes = 1 << 20;
 
+    /// <summary>The least time between two walks through all sessions.</summary>
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
 
     private readonly Dictionary<PeerId, TopicNode> _nodes = [];
@@ -25,6 +26,7 @@ internal sealed class SessionTable(TopicContext context, ISessionHandler handler
     private readonly HashSet<TopicNode> _full = [];
     private readonly PriorityQueue<TopicNode, Instant> _paused = new();
     private readonly Queue<byte[]> _toSelf = [];
+    private IReadOnlyCollection<string> _members = [];
     private ulong _lastNumber = context.Self.Life;
     private Instant _advanceAt = Instant.Never;
 
@@ -33,10 +35,18 @@ internal sealed class SessionTable(TopicContext context, ISessionHandler handler
     /// <summary>Whether a node was ever refused for lack of room. From then on the registry may lack subscribers.</summary>
     public bool HasOverflowed { get; private set; }
 
+    /// <summary>The number of sessions that have ended.</summary>
+    public long Ended { get; private set; }
+
     public Instant NextDeadline => _paused.TryPeek(out _, out var until) ? Instant.Min(until, _advanceAt) : _advanceAt;
+
+    /// <summary>Whether items were added since the last <see cref="Flush"/>.</summary>
+    public bool HasUnflushed => _touched.Count + _toSelf.Count > 0;
 
     /// <summary>Whether publishers may go on.</summary>
     public bool HasRoom => _full.Count == 0;
+
+    public bool Contains(PeerId id) => _nodes.ContainsKey(id);
 
     /// <summary>Begins a session with a node, unless there is one.</summary>
     public void Greet(PeerId id)
@@ -54,6 +64,7 @@ internal sealed class SessionTable(TopicContext context, ISessionHandler handler
 
     public void OnMembers(IReadOnlyCollection<string> members)
     {
+        _members = members;
         foreach (var node in Nodes.Where(each => each.Member.Length > 0).ToArray())
         {
             if (members.Contains(node.Member))
@@ -66,6 +77,7 @@ internal sealed class SessionTable(TopicContext context, ISessionHandler handler
     /// <summary>Ends the session of the process that a node has replaced at its address.</summary>
     public void OnHello(TopicNode from)
     {
+        from.WasMember |= _members.Contains(from.Member);
         foreach (var earlier in Nodes.Where(each => each.Member.Length > 0 && each.Member == from.Member && each.Life < from.Life).ToArray())
             RemoveForGood(earlier, hasLeft: false);
     }
@@ -146,7 +158,7 @@ internal sealed class SessionTable(TopicContext context, ISessionHandler handler
             if (node.IsGone)
                 continue;
             if (node is { Contact: { } contact, Session.UnsentBytes: > 0, IsSilent: false })
-                context.Output.Connect(contact);
+                output.Connect(contact);
 
             node.Session!.Flush();
             _advanceAt = Instant.Min(_advanceAt, node.Session.NextDeadline);
@@ -226,7 +238,7 @@ internal sealed class SessionTable(TopicContext context, ISessionHandler handler
         }
 
         _advanceAt = Instant.Min(_advanceAt, context.Now + Tick);
-        return _nodes[id] = new TopicNode(id, new Session(context, id, ++_lastNumber));
+        return _nodes[id] = new TopicNode(id, new Session(context, output, id, ++_lastNumber));
     }
 
     private void RemoveForGood(TopicNode node, bool hasLeft)
@@ -241,6 +253,7 @@ internal sealed class SessionTable(TopicContext context, ISessionHandler handler
     {
         _nodes.Remove(node.Id);
         node.IsGone = true;
+        Ended++;
 
         // A goodbye acknowledges all that has arrived.
         handler.OnEnded(node, [.. hasLeft ? node.Session!.InFlight : [], .. node.Session!.Unsent]);

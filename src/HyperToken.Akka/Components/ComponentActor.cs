@@ -1,0 +1,119 @@
+using Akka.Actor;
+using Akka.Event;
+using HyperToken.Peers;
+
+namespace HyperToken.Components;
+
+/// <summary>
+/// Gives the log or the topics of a peer their thread, their time and their turns. A turn comes after the messages that are in the mailbox,
+/// so that they share its commit or its packets. The state is in the host, which outlives a crash. The actor stops with its peer.
+/// </summary>
+internal sealed class ComponentActor(ComponentHost host) : UntypedActor, IWithTimers
+{
+    /// <summary>A component that crashes in every turn must not keep a core busy.</summary>
+    private static readonly TimeSpan PauseAfterCrash = TimeSpan.FromSeconds(1);
+
+    private static long _started;
+
+    private DeadlineTimer _timer = null!;
+    private bool _isTurnQueued;
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    /// <summary>Starts a system actor: those stop after the peer when the actor system ends, so a log writes its last batch.</summary>
+    public static IActorRef Start(ComponentHost host, ActorSystem system, string name, string dispatcher)
+    {
+        var props = Props.Create<ComponentActor>(host).WithDeploy(Deploy.Local).WithDispatcher(dispatcher);
+        return ((ExtendedActorSystem)system).SystemActorOf(props, $"hypertoken-{name}-{Interlocked.Increment(ref _started)}");
+    }
+
+    protected override void PreStart()
+    {
+        _timer = new DeadlineTimer(Timers, host.Clock);
+        Context.Watch(host.Peer);
+        host.OnStarted(Context);
+        EndInput();
+    }
+
+    /// <summary>Keeps the host open, which <see cref="PostStop"/> would close.</summary>
+    protected override void PreRestart(Exception reason, object message) => host.Outbox.Flush();
+
+    protected override void PostRestart(Exception reason)
+    {
+        _timer = new DeadlineTimer(Timers, host.Clock);
+        _timer.Arm(host.Clock.Now + PauseAfterCrash);
+    }
+
+    protected override void PostStop() => host.Close();
+
+    protected override void OnReceive(object message)
+    {
+        var now = host.Clock.Now;
+        switch (message)
+        {
+            case NodeMessages batch:
+                HandleAll(batch, now);
+                break;
+            case NodeMessage single:
+                host.Handle(single.From(Sender), now);
+                break;
+            case Turn:
+                _isTurnQueued = false;
+                host.Advance(now);
+                break;
+            case Tick:
+                _timer.Fired();
+                break;
+            case Terminated { ActorRef: var stopped } when stopped.Equals(host.Peer):
+                Context.Stop(Self);
+                return;
+            case var _ when !host.TryReceive(message, Sender, now):
+                Unhandled(message);
+                return;
+        }
+
+        EndInput();
+    }
+
+    /// <summary>A crash costs one signal, as it would if each had come alone.</summary>
+    private void HandleAll(NodeMessages batch, Overlay.Instant now)
+    {
+        List<Exception>? failures = null;
+        foreach (var signal in batch.Signals)
+        {
+            try
+            {
+                host.Handle(signal, now);
+            }
+            catch (Exception failure)
+            {
+                (failures ??= []).Add(failure);
+            }
+        }
+
+        if (failures is not null)
+            throw new AggregateException(failures);
+    }
+
+    private void EndInput()
+    {
+        host.Outbox.Flush();
+        if (_isTurnQueued)
+            return;
+
+        if (host.NextDeadline is var deadline && deadline > host.Clock.Now)
+        {
+            _timer.Arm(deadline);
+            return;
+        }
+
+        _isTurnQueued = true;
+        host.OnTurnQueued();
+        Self.Tell(Turn.Instance, ActorRefs.NoSender);
+    }
+
+    private sealed class Turn : IDeadLetterSuppression, INoSerializationVerificationNeeded
+    {
+        public static readonly Turn Instance = new();
+    }
+}

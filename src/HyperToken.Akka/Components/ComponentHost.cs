@@ -1,0 +1,83 @@
+using Akka.Actor;
+using HyperToken.Overlay;
+using HyperToken.Overlay.Wiring;
+using HyperToken.Peers;
+
+namespace HyperToken.Components;
+
+/// <summary>Owns a component of the core, and does for it what needs I/O. Only its <see cref="ComponentActor"/> calls it.</summary>
+/// <param name="extension">The surroundings of the peer.</param>
+/// <param name="name">Keeps its warnings apart from those of other components.</param>
+internal abstract class ComponentHost(HyperTokenExtension extension, string name) : INodeOutput
+{
+    /// <summary>The least time between two reports to the peer.</summary>
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(100);
+
+    private Instant _reportedAt;
+    private Instant _reportAt = Instant.Never;
+
+    public PeerClock Clock => extension.Clock;
+
+    public SignalOutbox Outbox { get; } = new();
+
+    public IActorRef Peer => Outbox.ActorOf(NodePart.Peer);
+
+    /// <summary>The time of the next turn. It has passed if work waits.</summary>
+    public virtual Instant NextDeadline => Instant.Min(Component.NextDeadline, _reportAt);
+
+    protected HyperTokenExtension Extension => extension;
+
+    protected IActorContext Actor { get; private set; } = null!;
+
+    protected abstract INodeComponent Component { get; }
+
+    public virtual void OnStarted(IActorContext actor) => Actor = actor;
+
+    public virtual void OnTurnQueued()
+    {
+    }
+
+    public virtual void Handle(NodeSignal signal, Instant now)
+    {
+        if (signal is PartStarted started)
+            Outbox.Add(started.Part, started.Actor);
+        else
+            Component.Handle(signal, now);
+    }
+
+    /// <summary>Takes a message that is no signal. Returns false if it is unknown.</summary>
+    public abstract bool TryReceive(object message, IActorRef sender, Instant now);
+
+    public virtual void Advance(Instant now)
+    {
+        Component.Advance(now);
+        _reportAt = _reportedAt + ReportInterval;
+        if (now < _reportAt)
+            return;
+
+        (_reportedAt, _reportAt) = (now, Instant.Never);
+        Outbox.Signal(Report());
+    }
+
+    /// <summary>The actor has stopped for good.</summary>
+    public abstract void Close();
+
+    public virtual void Signal(NodeSignal signal)
+    {
+        switch (signal)
+        {
+            case Answer { Caller.Target: IActorRef caller } answer:
+                caller.Tell(answer.Result ?? PeerRequests.Done.Instance, ActorRefs.NoSender);
+                break;
+            case Warning warning:
+                extension.Limits.WarnOf($"{name} {warning.Subject}", warning.Message);
+                break;
+            default:
+                Outbox.Signal(signal);
+                break;
+        }
+    }
+
+    /// <summary>Describes the component for the peer, which answers the application without asking an actor that may be blocked.</summary>
+    protected abstract NodeSignal Report();
+}

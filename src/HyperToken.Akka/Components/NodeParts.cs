@@ -1,0 +1,232 @@
+using Akka.Actor;
+using HyperToken.Links;
+using HyperToken.Log;
+using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Signatures;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Wiring;
+using HyperToken.Peers;
+using HyperToken.Topics;
+
+namespace HyperToken.Components;
+
+/// <summary>
+/// The log and the topics as the peer's actor sees them. It starts each when it is first needed, so other peers pay nothing, and from then
+/// on exchanges signals with it. Only the peer's actor uses it, and it outlives that actor's crashes.
+/// </summary>
+internal sealed class NodeParts
+{
+    private readonly HyperTokenExtension _extension;
+    private readonly LogHandle _log;
+    private readonly SignalOutbox _outbox = new();
+    private readonly Dictionary<PeerId, ILink> _announced = [];
+    private PeerBlueprint _blueprint = null!;
+    private IActorRef _self = ActorRefs.Nobody;
+    private LinkBook _links = null!;
+    private MembersChanged? _members;
+    private List<EnvelopeBody>? _heard;
+    private TopicCounters _topicCounters = new();
+    private bool _isJoining;
+
+    public NodeParts(HyperTokenExtension extension, LogHandle log) => (_extension, _log) = (extension, log);
+
+    /// <summary>Null until the log has started.</summary>
+    public PeerLog? Log { get; private set; }
+
+    public TopicReport TopicReport => new(_topicCounters, Topics?.Reader.UnreadableByType ?? []);
+
+    private TopicsHandle? Topics => _blueprint.Memory.Topics;
+
+    /// <summary>Connects the parts to a new life of the peer's actor.</summary>
+    public void OnPeerStarted(PeerBlueprint blueprint, IActorRef self, LinkBook links)
+    {
+        (_blueprint, _self, _links) = (blueprint, self, links);
+        foreach (var id in _announced.Keys.ToArray())
+            OnLinkChanged(id);
+
+        if (_log.HasFile)
+            StartLog();
+
+        _outbox.Flush();
+    }
+
+    /// <summary>Fails the publishers that wait for disks, because their messages may never leave.</summary>
+    public void OnPeerCrashed(Exception cause)
+    {
+        Flush(sentTo: 0);
+        _outbox.Signal(new PeerCrashed(cause));
+        _outbox.Flush();
+    }
+
+    /// <summary>Passes on that a link has opened or closed, or has replaced another.</summary>
+    public void OnLinkChanged(PeerId id)
+    {
+        if ((Log is null && Topics is null) || (_links.Find(id) is var link && link == _announced.GetValueOrDefault(id)))
+            return;
+
+        if (link is not null)
+        {
+            _outbox.Signal(Describe(_announced[id] = link));
+            return;
+        }
+
+        _announced.Remove(id);
+        _outbox.Signal(new NeighbourUnlinked(id));
+        if (!_blueprint.Memory.Table.Contains(id))
+            _outbox.Signal(new NeighbourGone(id));
+    }
+
+    public void OnEvicted(PeerId id)
+    {
+        if (Topics is not null && _links.Find(id) is null)
+            _outbox.Signal(new NeighbourGone(id));
+    }
+
+    public void OnFrame(ILink link, Frame frame, int bytes)
+    {
+        if (frame is LogFrame log)
+            StartLog().Gateway.OnFrame(link.Remote.Id, log, bytes);
+        else if (frame is SessionFrame session && MayCarryPackets(link))
+            OnPacket(link.Remote.Id, session.Packet);
+    }
+
+    /// <summary>Passes on a message that the peer delivers. Returns true if it was a packet for the topics, and for nobody else.</summary>
+    public bool OnMessage(EnvelopeBody message)
+    {
+        if (message.Target is null && Topics is not null)
+            (_heard ??= []).Add(message);
+        if (message is not { Target: not null, Type: TopicMessage.MessageType, ClientId: null })
+            return false;
+
+        if (ProtobufReader.TryParse(SessionPacket.Parser, message.Payload.Span) is { } packet)
+            OnPacket(message.Origin, packet);
+
+        return true;
+    }
+
+    /// <summary>Sends a signal to the topics, after the broadcasts that the peer has heard so far.</summary>
+    public void TellTopics(NodeSignal signal)
+    {
+        FlushHeard();
+        _outbox.Signal(signal);
+    }
+
+    /// <summary>Carries out a signal of the log, the topics, the cluster or the application.</summary>
+    public void Handle(NodeSignal signal, IActorRef sender, Instant now, IPeerOutput peer)
+    {
+        switch (signal)
+        {
+            // A released peer would close the link at a frame that it does not know.
+            case SendLogFrame send when _links.Find(send.To) is { KnowsLog: true }:
+                _links.Send(send.To, send.Frame, now);
+                break;
+            case Connect connect:
+                peer.Signal(new LinkWanted(connect.To));
+                break;
+            case LogRequest request:
+                StartLog().Gateway.Flush();
+                _outbox.Signal(new NodeMessage(request.Request).From(sender));
+                break;
+            case RecallBroadcasts:
+                TellTopics(new BroadcastsRecalled(_blueprint.Memory.Messages.RecentInPacks()));
+                break;
+            case MembersChanged changed:
+                _outbox.Signal(_members = changed);
+                break;
+            case TopicsReported reported:
+                _topicCounters = reported.Counters;
+                break;
+            default:
+                Log?.Handle(signal);
+                break;
+        }
+    }
+
+    /// <summary>Hands both parts what the peer's turn has brought.</summary>
+    /// <param name="sentTo">The number of contacts that got the peer's last pack.</param>
+    public void Flush(int sentTo)
+    {
+        Log?.Flush(sentTo);
+        if (Topics is not null && _isJoining != _blueprint.Memory.Publications.IsPaused)
+            _outbox.Signal(new JoiningChanged(_isJoining = !_isJoining));
+
+        SendSignals();
+    }
+
+    /// <summary>Sends the signals so far. Call it before a publisher hears of its success, so that its next request cannot overtake them.</summary>
+    public void SendSignals()
+    {
+        FlushHeard();
+        _outbox.Flush();
+    }
+
+    public PeerLog StartLog()
+    {
+        if (Log is not null)
+            return Log;
+
+        Introduce(NodePart.Log, _log.Start(_self), other: NodePart.Topics);
+        return Log = new PeerLog(_log, _blueprint, _outbox);
+    }
+
+    public TopicsHandle StartTopics()
+    {
+        if (Topics is { } started)
+            return started;
+
+        var topics = TopicHost.Start(_extension, _blueprint.Self, _blueprint.Settings, _log, _self, _blueprint.Memory.Publications);
+        Introduce(NodePart.Topics, topics.Actor, other: NodePart.Log);
+        return _blueprint.Memory.Topics = topics;
+    }
+
+    /// <summary>Tells a part that has just started all that it has missed.</summary>
+    private void Introduce(NodePart part, IActorRef actor, NodePart other)
+    {
+        _outbox.Add(part, actor);
+        _outbox.Signal(new PartStarted(part, actor), other);
+        if (_outbox.ActorOf(other) is var running && !running.IsNobody())
+            _outbox.Signal(new PartStarted(other, running), part);
+        if (_members is not null)
+            _outbox.Signal(_members, part);
+
+        foreach (var link in _links.Select(contact => _links.Find(contact.Id)).OfType<ILink>())
+            _outbox.Signal(Describe(_announced[link.Remote.Id] = link), part);
+
+        // The new part must not reach the other one before that knows where to answer.
+        _outbox.Flush();
+    }
+
+    /// <summary>A peer without topics still has to say whether it has a log file or older neighbours, so a greeting starts them.</summary>
+    private void OnPacket(PeerId from, SessionPacket packet)
+    {
+        if (Topics is null && TopicsHandle.IsPrivate(_blueprint.Self, _blueprint.Settings))
+            StartTopics();
+
+        _outbox.Signal(new PacketArrived(from, packet));
+    }
+
+    private void FlushHeard()
+    {
+        if (_heard is not null)
+            _outbox.Signal(new BroadcastsHeard(_heard));
+
+        _heard = null;
+    }
+
+    private NeighbourLinked Describe(ILink link) =>
+        new(link.Remote, link.Trust == LinkTrust.Cluster ? _log.Cluster?.NodeIn(link.Remote.Address) : null, link.Abilities)
+        {
+            Link = new HostRef(link.KnowsSessions && MayCarryPackets(link) ? link : null),
+        };
+
+    /// <summary>Packets are not signed. They use a link only if nobody can alter it, or if signatures are off.</summary>
+    private bool MayCarryPackets(ILink link) =>
+        link.Trust != LinkTrust.None || link is InProcessLink or StreamLink { IsWithinSystem: true }
+        || _blueprint.Settings.Peer.Signatures == SignaturePolicy.Off;
+}

@@ -1,0 +1,58 @@
+using Akka.Actor;
+using Akka.Event;
+using HyperToken.Overlay.Wiring;
+
+namespace HyperToken.Components;
+
+/// <summary>Gathers the signals of one actor for the other parts of its node, and sends each part one message for all of them.</summary>
+internal sealed class SignalOutbox : INodeOutput
+{
+    private readonly List<Addressee> _addressees = [];
+
+    public void Add(NodePart part, IActorRef actor) => _addressees.Add(new Addressee(part, actor));
+
+    /// <summary>Returns the actor of a part, or nobody if that has not started.</summary>
+    public IActorRef ActorOf(NodePart part) => _addressees.Find(each => each.Part == part)?.Actor ?? ActorRefs.Nobody;
+
+    public void Signal(NodeSignal signal) => Signal(signal, NodeWiring.AddresseesOf(signal));
+
+    /// <summary>A part that has not started gets nothing. It learns the state of the peer when it starts.</summary>
+    public void Signal(NodeSignal signal, NodePart to)
+    {
+        foreach (var addressee in _addressees)
+        {
+            if (to.HasFlag(addressee.Part))
+                (addressee.Batch ??= []).Add(signal);
+        }
+    }
+
+    public void Flush()
+    {
+        foreach (var addressee in _addressees)
+        {
+            if (addressee.Batch is { } batch)
+                addressee.Actor.Tell(new NodeMessages(batch), ActorRefs.NoSender);
+
+            addressee.Batch = null;
+        }
+    }
+
+    private sealed record Addressee(NodePart Part, IActorRef Actor)
+    {
+        public List<NodeSignal>? Batch { get; set; }
+    }
+}
+
+/// <summary>Carries signals from one part of a node to another. It may come after its receiver has stopped.</summary>
+internal sealed record NodeMessages(List<NodeSignal> Signals) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
+
+/// <summary>Carries one signal from the application or the cluster.</summary>
+internal sealed record NodeMessage(NodeSignal Signal) : IDeadLetterSuppression, INoSerializationVerificationNeeded
+{
+    /// <summary>Returns the signal. If it is a request, the sender becomes its caller.</summary>
+    public NodeSignal From(IActorRef sender) =>
+        Signal is NodeRequest request && !sender.IsNobody() && sender is not DeadLetterActorRef ? request with { Caller = new HostRef(sender) } : Signal;
+}
+
+/// <summary>Introduces the log and the topics of a node to each other.</summary>
+internal sealed record PartStarted(NodePart Part, IActorRef Actor) : NodeSignal;

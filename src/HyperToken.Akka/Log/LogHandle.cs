@@ -1,0 +1,81 @@
+using Akka.Actor;
+using HyperToken.Components;
+using HyperToken.Configuration;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Wiring;
+using HyperToken.Storage;
+using HyperToken.Topics;
+
+namespace HyperToken.Log;
+
+/// <summary>Opens a peer's log file and starts the log's actor, which owns the file from then on. Any thread may read its properties.</summary>
+internal sealed class LogHandle(HyperTokenExtension extension, Contact self, HyperTokenSettings settings, ICluster? cluster)
+{
+    /// <summary>A commit blocks until the disk has it, so a log with a file gets a thread of its own.</summary>
+    private const string FileDispatcher = "akka.io.pinned-dispatcher";
+
+    private readonly Overlay.Instant _startedAt = extension.Clock.Now;
+    private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private LogHost? _opened;
+    private IReadOnlyCollection<LogEntry> _ownRecent = [];
+    private volatile bool _isStarted;
+
+    public ICluster? Cluster => cluster;
+
+    /// <summary>The settings of the log, with the name that the node has in effect.</summary>
+    public LogSettings Settings { get; } =
+        settings.Log.NodeName.Length == 0 && cluster is not null ? settings.Log with { NodeName = cluster.Self } : settings.Log;
+
+    public bool HasFile => Settings.Path is not null;
+
+    /// <inheritdoc cref="LogContext.Offset"/>
+    public TimeSpan Offset { get; } = extension.Clock.Origin - DateTimeOffset.UnixEpoch;
+
+    public bool IsStarted => _isStarted;
+
+    /// <summary>Ends when the log has stopped and has released its file.</summary>
+    public Task Closed => IsStarted ? _closed.Task : Task.CompletedTask;
+
+    /// <summary>Opens and reads the file, before the peer starts. This blocks.</summary>
+    /// <exception cref="LogFileException">The file cannot be used.</exception>
+    public void OpenFile()
+    {
+        var store = LogFiles.Open(Settings, message => extension.Limits.WarnOf($"log {nameof(OpenFile)}", message));
+        try
+        {
+            _opened = NewHost(store);
+            _ownRecent = _opened.ReadOwnRecent();
+        }
+        catch
+        {
+            store.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Releases the file of a peer that could not start.</summary>
+    public void CloseFile() => Interlocked.Exchange(ref _opened, null)?.ReleaseFile();
+
+    /// <inheritdoc cref="LogComponent.ReadOwnRecent"/>
+    public IReadOnlyCollection<LogEntry> TakeOwnRecent() => Interlocked.Exchange(ref _ownRecent, []);
+
+    /// <summary>Starts the actor. The peer's actor calls this once.</summary>
+    public IActorRef Start(IActorRef peer)
+    {
+        var host = Interlocked.Exchange(ref _opened, null) ?? NewHost(store: null);
+        host.Outbox.Add(NodePart.Peer, peer);
+        var actor = ComponentActor.Start(host, extension.System, $"log-{self.Id.ShortId}", HasFile ? FileDispatcher : HyperTokenSettings.Dispatcher);
+        _isStarted = true;
+        return actor;
+    }
+
+    private LogHost NewHost(ILogStore? store) => new(extension, settings.AskTimeout, store, _closed, output =>
+        new LogContext(self, IsMember: cluster is not null, Settings, settings.Peer, output)
+        {
+            Offset = Offset,
+            Now = extension.Clock.Now + Offset,
+            StartedAt = _startedAt + Offset,
+            IsPrivate = TopicsHandle.IsPrivate(self, settings),
+        });
+}

@@ -1,0 +1,33 @@
+using Akka.Actor;
+using HyperToken.Components;
+using HyperToken.Configuration;
+using HyperToken.Links.Sockets;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Topics;
+using HyperToken.Publishing;
+
+namespace HyperToken.Topics;
+
+/// <summary>The way to a peer's running topics. Any thread may use it.</summary>
+/// <param name="Actor">Their actor.</param>
+/// <param name="Queue">Takes the objects that go only to the nodes that listen.</param>
+/// <param name="Reader">Deserializes objects.</param>
+/// <param name="Writer">Serializes objects.</param>
+/// <param name="Overflowed">Ends when the network has too many nodes for selective topics.</param>
+internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicReader Reader, TopicWriter Writer, Task Overflowed)
+    : INoSerializationVerificationNeeded
+{
+    /// <summary>Whether strangers cannot be linked to a peer: it has no key for links over a network, or a secret or a cluster around it.</summary>
+    public static bool IsPrivate(Contact self, HyperTokenSettings settings) =>
+        !self.IsSigned || settings.NetworkSecret is not null || settings.AllowedPeers.Count > 0 || (self.IsDialable && !UrlDialler.Reaches(self.Address));
+
+    public void Tell(TopicRequest request) => Actor.Tell(new NodeMessage(request), ActorRefs.Nobody);
+}
+
+/// <summary>The sums of a peer's topics since their start.</summary>
+/// <param name="Counters">Those of the router, up to a moment ago.</param>
+/// <param name="Unreadable">The objects that this node could not read, by type.</param>
+internal sealed record TopicReport(TopicCounters Counters, IReadOnlyList<KeyValuePair<string, long>> Unreadable)
+{
+    public static readonly TopicReport Idle = new(new TopicCounters(), []);
+}

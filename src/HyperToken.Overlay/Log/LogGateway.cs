@@ -1,0 +1,94 @@
+using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wiring;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>
+/// The log as its peer sees it. It runs in the peer's thread, passes on broadcasts and frames, and bounds the mailbox of a log whose disk
+/// is slower than the network.
+/// </summary>
+/// <param name="self">The peer.</param>
+/// <param name="feed">The peer's broadcasts.</param>
+/// <param name="unsent">The peer's memory if the log has a file: its open pack follows the pace of the commits. Otherwise null.</param>
+/// <param name="output">Takes the signals for the log.</param>
+internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? unsent, INodeOutput output)
+{
+    private const long MaxBytes = 64 << 20;
+
+    /// <summary>The memory that a signal takes beside its content.</summary>
+    private const int Overhead = 512;
+
+    /// <summary>The most own messages whose callers wait for disks.</summary>
+    public const int MaxPublishers = 4096;
+
+    private List<DiskWait> _waits = [];
+    private long _bytes;
+    private int _publishers;
+    private Instant _packLeftAt;
+    private bool _isNew = true;
+
+    /// <summary>The entries and frames of other peers that found no room. Replay fetches the entries later.</summary>
+    public long Dropped { get; private set; }
+
+    /// <summary>Whether the peer may publish another message. This ends before anything has to be dropped.</summary>
+    public bool MayPublish => _publishers < MaxPublishers && _bytes < MaxBytes / 2;
+
+    private bool IsFull => _bytes > MaxBytes;
+
+    public void OnFrame(PeerId from, LogFrame frame, int bytes)
+    {
+        // A log that has just started must know the peer's broadcasts before it answers a question about them.
+        if (_isNew)
+            Flush();
+
+        if (IsFull)
+            Dropped++;
+        else
+            Send(new LogFrameArrived(from, frame, bytes + Overhead));
+    }
+
+    /// <summary>Begins a publisher's wait. Call it in the turn in which the message gets its number.</summary>
+    public void AwaitDisk(DiskWait wait)
+    {
+        _waits.Add(wait);
+        _publishers++;
+    }
+
+    /// <summary>Takes a signal of the log. It ignores those that say nothing about room.</summary>
+    public void Handle(NodeSignal signal)
+    {
+        _bytes -= (signal as LogInputRead)?.Bytes ?? 0;
+        _publishers -= signal is DiskWaitEnded ? 1 : 0;
+    }
+
+    /// <summary>Hands the log what the peer's turn has brought.</summary>
+    public void Flush()
+    {
+        _isNew = false;
+        var news = IsFull ? DropOthers(feed.Take()) : feed.Take();
+        if (news is { Envelopes: [], Evicted: [] } && _waits.Count == 0)
+            return;
+
+        if (unsent?.Unsent is { } pack && pack.LastLeftAt != _packLeftAt)
+            (pack.CommitGroup, _packLeftAt) = (_publishers, pack.LastLeftAt);
+
+        Send(new BroadcastsKept(news, _waits, news.Envelopes.Sum(static each => (long)each.Entry.Bytes.Length) + Overhead));
+        _waits = [];
+    }
+
+    /// <summary>Nobody else may have this peer's own messages, so those are never dropped.</summary>
+    private LogNews DropOthers(LogNews news)
+    {
+        var own = news.Envelopes.Where(each => each.Entry.Envelopes().First().OpenAll()[0].Origin == self).ToArray();
+        Dropped += news.Envelopes.Count - own.Length;
+        return news with { Envelopes = own };
+    }
+
+    private void Send(LogInput input)
+    {
+        _bytes += input.Bytes;
+        output.Signal(input);
+    }
+}

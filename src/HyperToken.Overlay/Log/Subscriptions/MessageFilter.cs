@@ -1,0 +1,22 @@
+using System.Text;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Overlay.Status;
+using HyperToken.Overlay.Topics;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>Chooses the broadcasts of a named subscription: those of its topic, or without a topic those for the application.</summary>
+internal sealed class MessageFilter(string topic)
+{
+    private readonly byte[] _topic = Encoding.UTF8.GetBytes(topic);
+
+    /// <summary>Relays, topics, status and claims have messages of their own, which would mean nothing to the application.</summary>
+    public static bool IsForApplication(string type, string? clientId) =>
+        type is not (TopicMessage.MessageType or StatusQuestion.MessageType or ClaimConflict.MessageType)
+        && (type != RelayComponent.MessageType || clientId is not null);
+
+    public bool Wants(EnvelopeBody message) =>
+        _topic.Length == 0 ? IsForApplication(message.Type, message.ClientId) : TopicMessage.IsOf(_topic, message);
+}

@@ -1,0 +1,80 @@
+using HyperToken.Overlay.Wiring;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>Holds the named subscriptions of one node, and carries out the requests of their subscribers.</summary>
+internal sealed class SubscriptionTable(LogContext context, StreamCatalog catalog, CursorKeepers keepers, LogReaders readers)
+{
+    public const int MaxSubscriptions = 256;
+
+    private readonly Dictionary<SubscriptionKey, NamedSubscription> _subscriptions = [];
+    private readonly List<(HostRef Caller, NamedSubscription[] Subscriptions)> _stopping = [];
+
+    public IReadOnlyCollection<NamedSubscription> All => _subscriptions.Values;
+
+    public void Handle(NodeSignal signal)
+    {
+        switch (signal)
+        {
+            case DeliverySettled settled:
+                _subscriptions.GetValueOrDefault(settled.Key)?.Settle(settled.Delivery, settled.Outcome);
+                break;
+            case GapHeard heard:
+                _subscriptions.GetValueOrDefault(heard.Key)?.OnGapHeard(heard.Gap);
+                break;
+            case StartSubscription start:
+                Start(start);
+                break;
+            case StopSubscriptions stop:
+                Stop(stop);
+                break;
+            case SubscriberStopped stopped:
+                foreach (var subscription in All.Where(each => each.Subscriber == stopped.Subscriber))
+                    subscription.Detach();
+
+                break;
+        }
+    }
+
+    public void Advance()
+    {
+        foreach (var (key, subscription) in _subscriptions)
+        {
+            subscription.Advance();
+            if (subscription.HasEnded && _subscriptions.Remove(key))
+                subscription.Close();
+        }
+
+        foreach (var stopped in _stopping.FindAll(static each => each.Subscriptions.All(one => one.HasEnded || !one.IsStopping)))
+        {
+            context.Answer(stopped.Caller);
+            _stopping.Remove(stopped);
+        }
+    }
+
+    private void Start(StartSubscription request)
+    {
+        var key = request.Key;
+        if (!_subscriptions.ContainsKey(key) && _subscriptions.Count == MaxSubscriptions)
+        {
+            var refusal = $"A peer can have at most {MaxSubscriptions} named subscriptions.";
+            context.Signal(new SubscriptionEnded(refusal).For(key, request.Subscriber));
+            return;
+        }
+
+        var at = request.At + context.Offset;
+        var start = new ReaderStart(Instant.Max(Instant.Zero, Instant.Min(at, at + -request.Ago)), at);
+        if (!_subscriptions.ContainsKey(key))
+            _subscriptions.Add(key, new NamedSubscription(context, key, start, catalog, keepers, readers));
+
+        _subscriptions[key].Attach(request);
+    }
+
+    private void Stop(StopSubscriptions request)
+    {
+        NamedSubscription[] named = [.. All.Where(each => request.Key is { } key ? each.Key == key : !each.Key.IsGroup)];
+        var chosen = Array.FindAll(named, each => request.Subscriber == HostRef.None || each.Subscriber == request.Subscriber);
+        Array.ForEach(chosen, subscription => subscription.Stop());
+        _stopping.Add((request.Caller, chosen));
+    }
+}

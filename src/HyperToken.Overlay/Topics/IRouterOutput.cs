@@ -1,0 +1,26 @@
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Topics;
+
+/// <summary>The services that a <see cref="TopicRouter"/> needs of its own node. No call may enter the router again.</summary>
+internal interface IRouterOutput
+{
+    /// <inheritdoc cref="SendPacket"/>
+    void Send(PeerId to, SessionPacket packet);
+
+    /// <summary>Opens a link, unless there is one.</summary>
+    void Connect(Contact to);
+
+    /// <summary>Broadcasts a message that this node has published a moment ago.</summary>
+    void Broadcast(ReadOnlyMemory<byte> payload);
+
+    /// <summary>Hands a message to the subscribers of its topic.</summary>
+    void Deliver(TopicMessage message);
+
+    /// <summary>Hands a message to one or all of the actors under a registration of this node.</summary>
+    void Deliver(TopicMessage message, Registration to, bool isForAll);
+
+    /// <summary>Hands a message to a member of a group, and calls <see cref="GroupMembers.Confirm"/> when that has confirmed it.</summary>
+    void Deliver(TopicMessage message, OpenTask task);
+}

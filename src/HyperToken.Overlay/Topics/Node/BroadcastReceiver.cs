@@ -1,0 +1,59 @@
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Wiring;
+
+namespace HyperToken.Overlay.Topics;
+
+/// <summary>Hands broadcast objects to the subscribers of this node: at once, in their publisher's order, or from the recent past.</summary>
+internal sealed class BroadcastReceiver
+{
+    /// <summary>Longer than a peer needs to fetch what it has missed while it was cut off.</summary>
+    private static readonly TimeSpan OrderTimeout = TimeSpan.FromSeconds(15);
+
+    /// <summary>Longer than a node needs to join, and to fetch what it has missed meanwhile.</summary>
+    private static readonly TimeSpan NewFor = TimeSpan.FromSeconds(30);
+
+    private readonly TopicContext _context;
+    private readonly LocalSubscribers _subscribers;
+    private readonly ITopicOutput _output;
+    private readonly TopicInbox _inbox;
+    private readonly Action<TopicMessage> _deliverInOrder;
+
+    public BroadcastReceiver(TopicContext context, LocalSubscribers subscribers, ITopicOutput output)
+    {
+        (_context, _subscribers, _output) = (context, subscribers, output);
+
+        // A peer that catches up fetches messages from before its time. Subscribers get them then, even if later ones were faster.
+        _inbox = new TopicInbox(OrderTimeout, newUntil: context.Peer.Broadcast.CatchUp ? Instant.Zero : context.Now + NewFor);
+        _deliverInOrder = message => Deliver(message, isAtOnce: false);
+    }
+
+    public Instant NextDeadline => _inbox.NextDeadline;
+
+    public void Hear(EnvelopeBody broadcast)
+    {
+        if (_subscribers.IsWantedAtOnce && TopicMessage.TryReadForSubscribers(broadcast) is { } message)
+            Deliver(message, isAtOnce: true);
+
+        _inbox.Hear(broadcast, _context.Now, _deliverInOrder);
+    }
+
+    public void Advance()
+    {
+        if (_context.Now >= _inbox.NextDeadline)
+            _inbox.Advance(_context.Now, _deliverInOrder);
+    }
+
+    /// <summary>Gives a new subscriber the earlier objects. It gets the later ones as all others do, so none is missing or comes twice.</summary>
+    public void Replay(IReadOnlyList<EnvelopeBody> recent, AddSubscriber request)
+    {
+        HostRef[] receiver = [request.Subscriber];
+        foreach (var message in _inbox.Replay(recent, withWaiting: request.IsAtOnce).Where(each => request.To.Covers(each.Topic)))
+            _output.Deliver(message, receiver);
+    }
+
+    private void Deliver(TopicMessage message, bool isAtOnce)
+    {
+        if (_subscribers.Of(message.Topic, isAtOnce) is { IsEmpty: false } receivers)
+            _output.Deliver(message, receivers);
+    }
+}

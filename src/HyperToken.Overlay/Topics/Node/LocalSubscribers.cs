@@ -1,0 +1,140 @@
+using System.Runtime.InteropServices;
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Wiring;
+
+namespace HyperToken.Overlay.Topics;
+
+/// <summary>The subscribers of this node. It finds the receivers of an object, and tells the router how many listen to what.</summary>
+internal sealed class LocalSubscribers(TopicRouter router)
+{
+    private readonly Dictionary<Registration, Audience> _audiences = [];
+    private readonly Dictionary<HostRef, HashSet<Registration>> _bySubscriber = [];
+    private readonly List<Registration> _patterns = [];
+    private readonly List<HostRef> _found = [];
+    private readonly HashSet<HostRef> _foundByPattern = [];
+    private ulong _lastMember;
+    private int _atOnce;
+
+    /// <summary>Whether anybody wants objects without waiting for earlier ones.</summary>
+    public bool IsWantedAtOnce => _atOnce > 0;
+
+    /// <summary>Every member of a group.</summary>
+    public IEnumerable<(Registration Member, HostRef Subscriber)> Members =>
+        _audiences.Where(each => each.Key.Kind == RegistrationKind.Member).Select(each => (each.Key, each.Value.Subscribers.GetAt(0).Key));
+
+    /// <summary>Returns one of this node's members of a group, or none.</summary>
+    public HostRef MemberOf(SubscriptionKey group) =>
+        Members.FirstOrDefault(each => (each.Member.Name, each.Member.Label) == (group.Topic, group.Name)).Subscriber;
+
+    /// <summary>Adds a subscriber, or changes when it gets objects.</summary>
+    public void Add(Registration wanted, HostRef subscriber, bool isAtOnce)
+    {
+        var registration = Find(wanted, subscriber) ?? (wanted.Kind == RegistrationKind.Member ? wanted with { Member = ++_lastMember } : wanted);
+        if (!_audiences.TryGetValue(registration, out var audience))
+        {
+            _audiences.Add(registration, audience = new Audience());
+            if (registration.Kind == RegistrationKind.Pattern)
+                _patterns.Add(registration);
+        }
+
+        _atOnce += (isAtOnce ? 1 : 0) - (audience.Subscribers.GetValueOrDefault(subscriber) ? 1 : 0);
+        audience.Subscribers[subscriber] = isAtOnce;
+        (_bySubscriber.GetValueOrDefault(subscriber) ?? (_bySubscriber[subscriber] = [])).Add(registration);
+        Register(registration, audience);
+    }
+
+    /// <summary>Removes a subscriber. Returns its registration, or null if it had none.</summary>
+    public Registration? Remove(Registration wanted, HostRef subscriber)
+    {
+        if (Find(wanted, subscriber) is not { } registration)
+            return null;
+
+        var audience = _audiences[registration];
+        audience.Subscribers.Remove(subscriber, out var wasAtOnce);
+        _atOnce -= wasAtOnce ? 1 : 0;
+        if (_bySubscriber[subscriber].Remove(registration) && _bySubscriber[subscriber].Count == 0)
+            _bySubscriber.Remove(subscriber);
+        if (audience.Subscribers.Count == 0 && _audiences.Remove(registration) && registration.Kind == RegistrationKind.Pattern)
+            _patterns.Remove(registration);
+
+        Register(registration, audience);
+        return registration;
+    }
+
+    /// <summary>Removes a subscriber that has stopped. Other members get what it has not confirmed.</summary>
+    public void RemoveStopped(HostRef subscriber)
+    {
+        foreach (var registration in _bySubscriber.GetValueOrDefault(subscriber)?.ToArray() ?? [])
+        {
+            Remove(registration, subscriber);
+            if (registration.Kind == RegistrationKind.Member)
+                router.Members.OnStopped(registration);
+        }
+    }
+
+    /// <summary>Returns the subscribers of a topic, each once however many of its patterns match. The next search overwrites them.</summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="isAtOnce">Chooses those that want objects at once, or those that want them in order. Null chooses both.</param>
+    public ReadOnlySpan<HostRef> Of(string topic, bool? isAtOnce)
+    {
+        _found.Clear();
+        _foundByPattern.Clear();
+        var direct = _audiences.GetValueOrDefault(new Registration(RegistrationKind.Topic, topic))?.Subscribers;
+        for (var i = 0; i < direct?.Count; i++)
+        {
+            if (direct.GetAt(i) is var (subscriber, wanted) && wanted == (isAtOnce ?? wanted))
+                _found.Add(subscriber);
+        }
+
+        foreach (var pattern in _patterns)
+        {
+            if (!pattern.Covers(topic))
+                continue;
+
+            // A subscription to the topic itself decides how the subscriber gets it.
+            foreach (var (subscriber, wanted) in _audiences[pattern].Subscribers)
+            {
+                if (wanted == (isAtOnce ?? wanted) && direct?.ContainsKey(subscriber) != true && _foundByPattern.Add(subscriber))
+                    _found.Add(subscriber);
+            }
+        }
+
+        return CollectionsMarshal.AsSpan(_found);
+    }
+
+    /// <summary>Returns all subscribers under a registration, or each in turn. The next search overwrites them.</summary>
+    public ReadOnlySpan<HostRef> Under(Registration registration, bool isForAll)
+    {
+        _found.Clear();
+        if (_audiences.TryGetValue(registration, out var audience))
+        {
+            for (var left = isForAll ? audience.Subscribers.Count : 1; left > 0; left--)
+                _found.Add(audience.Next());
+        }
+
+        return CollectionsMarshal.AsSpan(_found);
+    }
+
+    /// <summary>A named subscription counts once, although its next subscriber comes before the last one goes.</summary>
+    private void Register(Registration registration, Audience audience) =>
+        router.Register(registration, Math.Min(audience.Subscribers.Count, registration.Kind == RegistrationKind.Named ? 1 : int.MaxValue));
+
+    /// <summary>Callers do not know the number that a member of a group has.</summary>
+    private Registration? Find(Registration wanted, HostRef subscriber) => _bySubscriber.GetValueOrDefault(subscriber) switch
+    {
+        { } own when own.Contains(wanted) => wanted,
+        { } own when wanted.Kind == RegistrationKind.Member =>
+            own.Where(each => each with { Member = 0 } == wanted).Cast<Registration?>().FirstOrDefault(),
+        _ => null,
+    };
+
+    private sealed class Audience
+    {
+        private int _turn;
+
+        /// <summary>The subscribers under one registration, and whether each wants objects at once.</summary>
+        public OrderedDictionary<HostRef, bool> Subscribers { get; } = [];
+
+        public HostRef Next() => Subscribers.GetAt(_turn = (_turn + 1) % Subscribers.Count).Key;
+    }
+}

@@ -1,0 +1,81 @@
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Wiring;
+
+namespace HyperToken.Overlay.Topics;
+
+/// <summary>The requests of the application that wait for other nodes, or for the members of a group.</summary>
+internal sealed class OpenRequests(TopicContext context, TopicRouter router)
+{
+    private readonly List<Request> _open = [];
+
+    private enum Step
+    {
+        /// <summary>A new member waits until its group has begun.</summary>
+        AwaitGroup,
+
+        /// <summary>A listing waits until the router has heard the other nodes.</summary>
+        AwaitListeners,
+
+        /// <summary>The last step of both, and the only one of a new subscriber: all nodes confirm that they know each other's changes.</summary>
+        AwaitSync,
+
+        /// <summary>A member that leaves may still confirm its messages. Afterwards other members get them.</summary>
+        Drain,
+    }
+
+    public void OnAdded(AddSubscriber added)
+    {
+        if (added.Caller != HostRef.None)
+            Begin(new Request(added, added.To) { Step = added.To.Kind == RegistrationKind.Member ? Step.AwaitGroup : Step.AwaitSync });
+    }
+
+    public void OnMemberRemoved(TopicRequest request, Registration member) =>
+        Begin(new Request(request, member) { Step = Step.Drain, Deadline = context.Now + NamedSubscription.DrainLimit });
+
+    public void OnListing(ListListeners listing) => Begin(new Request(listing, Registration: default) { Step = Step.AwaitListeners });
+
+    public void Advance()
+    {
+        if (_open.Count > 0)
+            _open.RemoveAll(TryFinish);
+    }
+
+    private void Begin(Request request)
+    {
+        if (!TryFinish(request))
+            _open.Add(request);
+    }
+
+    private bool TryFinish(Request request)
+    {
+        var to = request.Registration;
+        switch (request.Step)
+        {
+            case Step.AwaitGroup when router.IsReady && router.Groups.Find(to.Name, to.Label)?.IsAboutToBegin != true:
+            case Step.AwaitListeners when router.KnowsListeners:
+                request.Step = Step.AwaitSync;
+                return TryFinish(request);
+            case Step.AwaitSync when router.IsSynced(request.Sync ??= router.Sync()):
+                context.Answer(request.Original.Caller, request.Original is ListListeners listing ? Listeners(listing.Topic) : null);
+                return true;
+            case Step.Drain when !router.Members.Open.Any(task => task.Member == to) || context.HasCome(request.Deadline):
+                router.Members.OnStopped(to);
+                context.Answer(request.Original.Caller);
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    private ListenerInfo[] Listeners(string? topic) =>
+        ListenerInfo.Summarize(topic is null ? router.Registry.All : router.Registry.SubscribersOf(topic));
+
+    private sealed record Request(TopicRequest Original, Registration Registration)
+    {
+        public required Step Step { get; set; }
+
+        public Instant Deadline { get; init; }
+
+        public ulong? Sync { get; set; }
+    }
+}

@@ -1,0 +1,80 @@
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Wiring;
+
+namespace HyperToken.Overlay.Topics;
+
+/// <summary>
+/// The order in which a node leaves. First its groups move to other nodes. Later it sends the objects that still wait, syncs, waits for
+/// the acknowledgements, and says goodbye. At its deadline it skips whatever is left of the waiting.
+/// </summary>
+internal sealed class TopicDeparture(TopicContext context, TopicRouter router)
+{
+    private readonly List<(HostRef Caller, Instant Deadline)> _leavingGroups = [];
+    private readonly List<HostRef> _callers = [];
+    private Phase _phase;
+    private Instant _deadline = Instant.Never;
+    private ulong _sync;
+
+    private enum Phase
+    {
+        Staying,
+        SendingObjects,
+
+        /// <summary>The sync brings the subscriptions that this node has not heard of yet, so that they get its last objects too.</summary>
+        Syncing,
+        AwaitingAcknowledgements,
+        Left,
+    }
+
+    public bool HasLeft => _phase == Phase.Left;
+
+    /// <summary>Call it after the members of this node have been removed.</summary>
+    public void Begin(LeaveGroups request) => _leavingGroups.Add((request.Caller, context.Now + NamedSubscription.StopLimit));
+
+    public void Begin(LeaveTopics request)
+    {
+        _callers.Add(request.Caller);
+        (_phase, _deadline) = (_phase == Phase.Staying ? Phase.SendingObjects : _phase, Instant.Min(_deadline, request.Deadline));
+    }
+
+    /// <param name="objectsWait">Whether the host has accepted objects that it has not passed on yet.</param>
+    public void Advance(bool objectsWait)
+    {
+        if (_leavingGroups.Count > 0)
+            AnswerThoseLeavingGroups();
+        if (_callers.Count == 0)
+            return;
+
+        var isOverdue = context.HasCome(_deadline);
+        if (_phase == Phase.SendingObjects && (!objectsWait || isOverdue))
+            (_phase, _sync) = (Phase.Syncing, router.Sync());
+
+        if (_phase == Phase.Syncing && (router.IsSynced(_sync) || isOverdue))
+        {
+            router.Hurry();
+            _phase = Phase.AwaitingAcknowledgements;
+        }
+
+        if (_phase == Phase.AwaitingAcknowledgements && (router.IsAllAcknowledged || isOverdue))
+        {
+            router.Leave();
+            _phase = Phase.Left;
+        }
+
+        if (!HasLeft)
+            return;
+
+        _callers.ForEach(caller => context.Answer(caller));
+        _callers.Clear();
+    }
+
+    private void AnswerThoseLeavingGroups()
+    {
+        var isDone = !router.IsReady || (router.Groups.Count == 0 && !router.Members.Open.Any());
+        foreach (var leaving in _leavingGroups.FindAll(each => isDone || context.HasCome(each.Deadline)))
+        {
+            _leavingGroups.Remove(leaving);
+            context.Answer(leaving.Caller);
+        }
+    }
+}

@@ -1,0 +1,95 @@
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Wiring;
+
+namespace HyperToken.Overlay.Topics;
+
+/// <summary>The peer's links and its cluster, as the topics know them. It tells the router of both once that has started.</summary>
+internal sealed class TopicNeighbours(TopicContext context, TopicRouter router)
+{
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
+
+    private readonly Dictionary<PeerId, NeighbourLinked> _links = [];
+    private readonly HashSet<PeerId> _dialled = [];
+    private IReadOnlyList<string>? _members;
+    private bool _isJoining;
+    private long _sessionsEnded;
+    private Instant _greetAt;
+    private Instant _dialAgainAt;
+
+    /// <summary>Returns false if the signal is about something else.</summary>
+    public bool TryHandle(NodeSignal signal)
+    {
+        switch (signal)
+        {
+            case NeighbourLinked linked:
+                var isNew = _links.TryAdd(linked.Contact.Id, linked);
+                _links[linked.Contact.Id] = linked;
+                Introduce(linked, isNew);
+                return true;
+            case NeighbourUnlinked unlinked:
+                _links.Remove(unlinked.Id);
+                return true;
+            case NeighbourGone gone:
+                router.ForgetOlderPeer(gone.Id);
+                return true;
+            case MembersChanged changed:
+                router.OnMembers(_members = changed.Others);
+                return true;
+            case JoiningChanged changed:
+                _isJoining = changed.IsJoining;
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    public void Send(PeerId to, SessionPacket packet) => context.Signal(new SendPacket(to, packet, _links.GetValueOrDefault(to)?.Link ?? HostRef.None));
+
+    /// <summary>Beyond the peer's limit, each new link would close another one.</summary>
+    public void Connect(Contact to)
+    {
+        if (_links.ContainsKey(to.Id) || !to.IsDialable || _links.Count >= context.MaxLinks)
+            return;
+
+        if (context.Now >= _dialAgainAt)
+        {
+            _dialled.Clear();
+            _dialAgainAt = context.Now + RetryInterval;
+        }
+
+        if (_dialled.Add(to.Id))
+            context.Signal(new Connect(to));
+    }
+
+    public void Advance()
+    {
+        if (!router.IsStarted)
+            return;
+        if (!router.IsReady && (context.Self.Member.Length == 0 || (_members is not null && !_isJoining)))
+            router.OnJoined(expectsOthers: _members?.Count > 0);
+
+        // A session may end while its link stays open, and the neighbour may be back later.
+        if (_sessionsEnded != router.SessionsEnded)
+            (_sessionsEnded, _greetAt) = (router.SessionsEnded, Instant.Min(_greetAt, context.Now + RetryInterval));
+        if (!context.HasCome(_greetAt))
+            return;
+
+        foreach (var linked in _links.Values)
+            Introduce(linked, isNewLink: false);
+
+        var lacksSession = _links.Values.Any(linked => KnowsSessions(linked) && !router.HasSessionWith(linked.Contact.Id));
+        context.WakeAt(_greetAt = lacksSession ? context.Now + RetryInterval : Instant.Never);
+    }
+
+    private static bool KnowsSessions(NeighbourLinked linked) => linked.Abilities.HasFlag(LinkAbilities.Sessions);
+
+    private void Introduce(NeighbourLinked linked, bool isNewLink)
+    {
+        if (KnowsSessions(linked))
+            router.OnNeighbour(linked.Contact.Id, isNewLink);
+        else if (router.IsStarted)
+            router.OnOlderNeighbour(linked.Contact.Id);
+    }
+}

@@ -1,0 +1,18 @@
+using HyperToken.Overlay.Identity;
+
+namespace HyperToken.Overlay.Topics;
+
+/// <summary>A <see cref="Listener"/> as it was at one moment.</summary>
+internal sealed record ListenerInfo(PeerId Peer, string Node, Registration Registration, int Count)
+{
+    /// <summary>Leaves out what only the protocol needs, and counts the members of a group on one node together.</summary>
+    public static ListenerInfo[] Summarize(IEnumerable<Listener> listeners) =>
+    [
+        .. listeners
+            .Where(each => each.Registration.Kind is not (RegistrationKind.Dispatcher or RegistrationKind.File or RegistrationKind.OlderPeer))
+            .GroupBy(
+                each => new ListenerInfo(each.Node.Id, each.Node.Name, each.Registration with { Member = 0 }, Count: 0),
+                (same, all) => same with { Count = all.Sum(each => each.Count) })
+            .OrderBy(each => each.Registration.Name, StringComparer.Ordinal).ThenBy(each => each.Node, StringComparer.Ordinal),
+    ];
+}

@@ -1,0 +1,285 @@
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Wiring;
+
+namespace HyperToken.Overlay.Topics;
+
+/// <summary>
+/// A node's topics: its subscribers, the way of each object to them, and the order in which the node leaves. <see cref="TopicRouter"/>
+/// does the part that involves other nodes.
+/// </summary>
+internal sealed class TopicComponent : INodeComponent, IRouterOutput
+{
+    /// <summary>The most broadcasts of selective topics that may wait for the peer before more are added.</summary>
+    private const int MaxOpenBroadcasts = 1024;
+
+    private readonly TopicContext _context;
+    private readonly ITopicOutput _output;
+    private readonly TopicRouter _router;
+    private readonly LocalSubscribers _subscribers;
+    private readonly BroadcastReceiver _receiver;
+    private readonly TopicNeighbours _neighbours;
+    private readonly OpenRequests _requests;
+    private readonly TopicDeparture _departure;
+
+    /// <summary>The subscriptions that begin when the peer has said which earlier messages it still keeps.</summary>
+    private readonly List<AddSubscriber> _recalling = [];
+    private (long Sent, long Taken) _broadcasts;
+    private Instant _advanceAt = Instant.Never;
+
+    /// <param name="context">The surroundings. Their time is that of the start.</param>
+    /// <param name="output">The host.</param>
+    /// <param name="hasFile">Whether the node has a log file, which wants all topics.</param>
+    public TopicComponent(TopicContext context, ITopicOutput output, bool hasFile)
+    {
+        (_context, _output) = (context, output);
+        _router = new TopicRouter(context, this);
+        _router.Register(new Registration(RegistrationKind.File, Registry.AllTopics), hasFile ? 1 : 0);
+        _subscribers = new LocalSubscribers(_router);
+        _receiver = new BroadcastReceiver(context, _subscribers, output);
+        _neighbours = new TopicNeighbours(context, _router);
+        _requests = new OpenRequests(context, _router);
+        _departure = new TopicDeparture(context, _router);
+    }
+
+    public Instant NextDeadline => Instant.Min(_advanceAt, _receiver.NextDeadline);
+
+    /// <inheritdoc cref="TopicRouter.KnowsListeners"/>
+    public bool KnowsListeners => _router.KnowsListeners;
+
+    /// <summary>Whether the sessions and the peer can take another object.</summary>
+    public bool HasRoom => _router.HasRoom && _broadcasts.Sent - _broadcasts.Taken < MaxOpenBroadcasts;
+
+    /// <inheritdoc cref="SessionTable.HasOverflowed"/>
+    public bool HasOverflowed => _router.HasOverflowed;
+
+    /// <summary>Whether the node has said goodbye, so that nobody would get further objects.</summary>
+    public bool HasLeft => _departure.HasLeft;
+
+    /// <summary>Whether the host has accepted objects that it has not routed yet. The node does not leave before them.</summary>
+    public bool ObjectsWait { private get; set; }
+
+    public void Handle(NodeSignal signal, Instant now)
+    {
+        _context.Now = now;
+        switch (signal)
+        {
+            // Broadcast objects are the most frequent inputs, and need no turn of the router.
+            case BroadcastsHeard heard:
+                Hear(heard);
+                return;
+            case OwnObjectBroadcast own:
+                _output.DeliverOwn(own.Object, _subscribers.Of(own.Topic, isAtOnce: null));
+                return;
+            case PacketArrived arrived:
+                _router.OnPacket(arrived.From, arrived.Packet);
+                break;
+            case BroadcastsTaken taken:
+                _broadcasts.Taken = taken.Count;
+                break;
+            case BroadcastsRecalled recalled:
+                AddRecalling(recalled);
+                break;
+            case SubscriberSignal fromLog:
+                OnGroupSignal(fromLog);
+                break;
+            case TopicRequest request:
+                OnRequest(request);
+                break;
+            case var _ when !_neighbours.TryHandle(signal):
+                throw new ArgumentOutOfRangeException(nameof(signal), signal, "This signal is not for the topics.");
+        }
+
+        _advanceAt = Instant.Zero;
+    }
+
+    /// <summary>Sends an object only to the nodes that listen. Call it only while <see cref="KnowsListeners"/> and <see cref="HasRoom"/> hold.</summary>
+    /// <returns>The number of nodes that get it, this one included, and its broadcast if the host has to pass one to the peer.</returns>
+    public (int Nodes, BroadcastObject? Broadcast) Route(RoutedObject routed, Instant now)
+    {
+        (_context.Now, _advanceAt) = (now, Instant.Zero);
+        if (routed.Route is not (TopicRoute.Topic or TopicRoute.TopicIfHeard))
+            return (_router.Send(routed.Route, routed.Name, routed.Payload, (to, isForAll) => DeliverOwn(routed, _subscribers.Under(to, isForAll))), null);
+        if (routed.Route == TopicRoute.TopicIfHeard && !_router.IsHeard(routed.Name))
+            return (0, null);
+
+        var (others, needsBroadcast) = _router.Publish(routed.Name, routed.Payload, routed.IsBroadcastAnyway);
+        var isHeardHere = DeliverOwn(routed, _subscribers.Of(routed.Name, isAtOnce: null));
+        return (others + (isHeardHere || needsBroadcast ? 1 : 0), needsBroadcast ? BroadcastOf(routed.Payload) : null);
+    }
+
+    public void Advance(Instant now)
+    {
+        _context.Now = now;
+        _receiver.Advance();
+        _neighbours.Advance();
+        _router.Advance();
+        _requests.Advance();
+        _departure.Advance(ObjectsWait);
+        _advanceAt = Instant.Min(_context.TakeDeadline(), _router.NextDeadline);
+    }
+
+    void IRouterOutput.Send(PeerId to, SessionPacket packet) => _neighbours.Send(to, packet);
+
+    void IRouterOutput.Connect(Contact to) => _neighbours.Connect(to);
+
+    void IRouterOutput.Broadcast(ReadOnlyMemory<byte> payload) => _context.Signal(BroadcastOf(payload));
+
+    void IRouterOutput.Deliver(TopicMessage message) => Deliver(message, _subscribers.Of(message.Topic, isAtOnce: null));
+
+    void IRouterOutput.Deliver(TopicMessage message, Registration to, bool isForAll) => Deliver(message, _subscribers.Under(to, isForAll));
+
+    void IRouterOutput.Deliver(TopicMessage message, OpenTask task) =>
+        _output.Deliver(message, task, _subscribers.Under(task.Member, isForAll: true)[0]);
+
+    private void Deliver(TopicMessage message, ReadOnlySpan<HostRef> receivers)
+    {
+        if (!receivers.IsEmpty)
+            _output.Deliver(message, receivers);
+    }
+
+    private bool DeliverOwn(RoutedObject routed, ReadOnlySpan<HostRef> receivers)
+    {
+        _output.DeliverOwn(routed.Object, receivers);
+        return !receivers.IsEmpty;
+    }
+
+    private BroadcastObject BroadcastOf(ReadOnlyMemory<byte> payload) =>
+        new(payload, ++_broadcasts.Sent % (MaxOpenBroadcasts / 4) == 0 ? new BroadcastsTaken(_broadcasts.Sent) : null);
+
+    private void Hear(BroadcastsHeard heard)
+    {
+        foreach (var message in heard.Messages)
+        {
+            if (TopicMessage.IsOfSelectiveTopic(message))
+            {
+                _router.OnSelectiveBroadcast(message.Origin);
+                _advanceAt = Instant.Zero;
+            }
+
+            _receiver.Hear(message);
+        }
+    }
+
+    private void OnGroupSignal(SubscriberSignal signal)
+    {
+        if (signal is not GapFound found)
+        {
+            _router.Groups.Find(signal.Key.Topic, signal.Key.Name)?.Handle(signal);
+        }
+        else if (_subscribers.MemberOf(found.Key) is { Target: not null } member)
+        {
+            _output.ReportGap(found.Key, found.Gap, member);
+            _context.Signal(new GapHeard(found.Key, found.Gap));
+        }
+    }
+
+    private void OnRequest(TopicRequest request)
+    {
+        switch (request)
+        {
+            case ConfirmTask confirmed:
+                _router.Members.Confirm(confirmed.Task);
+                break;
+            case AddSubscriber { WithRecent: true } add:
+                CancelRecall(add.To, add.Subscriber);
+                _recalling.Add(add);
+                _context.Signal(new RecallBroadcasts());
+                break;
+            case AddSubscriber add:
+                Add(add);
+                break;
+            case RemoveSubscriber remove:
+                CancelRecall(remove.From, remove.Subscriber);
+                Remove(remove);
+                break;
+            case RemoveStopped stopped:
+                _subscribers.RemoveStopped(stopped.Subscriber);
+                foreach (var recalling in _recalling.FindAll(each => each.Subscriber == stopped.Subscriber))
+                    CancelRecall(recalling.To, recalling.Subscriber);
+
+                break;
+            case StartRouter:
+                _router.Start();
+                break;
+            case ListListeners { IsOfThisNode: true }:
+                _context.Answer(request.Caller, ListenerInfo.Summarize(_router.Registry.Of(_context.Self)));
+                break;
+            case ListListeners listing:
+                _router.Start();
+                _requests.OnListing(listing);
+                break;
+            case LeaveGroups leave:
+                foreach (var (member, subscriber) in _subscribers.Members.ToArray())
+                    Remove(new RemoveSubscriber(member, subscriber));
+
+                _departure.Begin(leave);
+                break;
+            case LeaveTopics leave:
+                _departure.Begin(leave);
+                break;
+        }
+    }
+
+    private void Add(AddSubscriber request)
+    {
+        if (request.StartsRouter)
+            _router.Start();
+
+        _subscribers.Add(request.To, request.Subscriber, request.IsAtOnce);
+        _requests.OnAdded(request);
+    }
+
+    private void Remove(RemoveSubscriber request)
+    {
+        if (_subscribers.Remove(request.From, request.Subscriber) is { Kind: RegistrationKind.Member } member)
+            _requests.OnMemberRemoved(request, member);
+        else
+            _context.Answer(request.Caller);
+    }
+
+    private void AddRecalling(BroadcastsRecalled recalled)
+    {
+        var recent = _recalling.Count == 0 ? [] : recalled.Envelopes.SelectMany(envelope => envelope.OpenAll()).ToArray();
+        foreach (var request in _recalling)
+        {
+            _receiver.Replay(recent, request);
+            Add(request);
+        }
+
+        _recalling.Clear();
+    }
+
+    private void CancelRecall(Registration to, HostRef subscriber)
+    {
+        foreach (var request in _recalling.FindAll(each => each.To == to && each.Subscriber == subscriber))
+        {
+            _recalling.Remove(request);
+            _context.Answer(request.Caller);
+        }
+    }
+}
+
+/// <summary>An object of this node that goes only to the nodes that listen.</summary>
+/// <param name="Route">Chooses its receivers.</param>
+/// <param name="Name">The topic, or the name of the actors.</param>
+/// <param name="Payload">The object for other nodes.</param>
+/// <param name="Object">The object for this node's subscribers.</param>
+/// <param name="IsBroadcastAnyway">Whether the caller needs a broadcast even if no log listens.</param>
+internal readonly record struct RoutedObject(TopicRoute Route, string Name, ReadOnlyMemory<byte> Payload, HostRef Object, bool IsBroadcastAnyway);
+
+/// <summary>Hands objects to the subscribers of a node. These are calls and not signals, because each object makes one.</summary>
+internal interface ITopicOutput
+{
+    /// <summary>Hands over an object from another node.</summary>
+    void Deliver(TopicMessage message, ReadOnlySpan<HostRef> receivers);
+
+    /// <summary>Hands over an object of this node, which nobody has to deserialize.</summary>
+    void DeliverOwn(HostRef message, ReadOnlySpan<HostRef> receivers);
+
+    /// <summary>Hands an object to a member of a group. Its confirmation is a <see cref="ConfirmTask"/>.</summary>
+    void Deliver(TopicMessage message, OpenTask task, HostRef member);
+
+    void ReportGap(SubscriptionKey group, LogGap gap, HostRef member);
+}

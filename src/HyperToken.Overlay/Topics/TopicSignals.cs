@@ -1,0 +1,68 @@
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Wiring;
+using Envelope = HyperToken.Overlay.Broadcast.Envelope;
+
+namespace HyperToken.Overlay.Topics;
+
+/// <summary>The broadcasts that one turn of the peer has brought, whatever they carry.</summary>
+internal sealed record BroadcastsHeard(List<EnvelopeBody> Messages) : NodeSignal;
+
+/// <summary>The peer has broadcast an object of this node, so the node's own subscribers get it now.</summary>
+internal sealed record OwnObjectBroadcast(string Topic, HostRef Object) : NodeSignal;
+
+internal sealed record PacketArrived(PeerId From, SessionPacket Packet) : NodeSignal;
+
+/// <summary>Sends a packet over a link, or through other peers if there is none. It may get lost.</summary>
+internal sealed record SendPacket(PeerId To, SessionPacket Packet, HostRef Link) : NodeSignal;
+
+/// <summary>Broadcasts an object of a selective topic, for logs and older peers. The peer sends the receipt when it has done so.</summary>
+internal sealed record BroadcastObject(ReadOnlyMemory<byte> Payload, BroadcastsTaken? Receipt) : NodeSignal;
+
+/// <summary>The peer has taken so many <see cref="BroadcastObject"/> signals in all.</summary>
+internal sealed record BroadcastsTaken(long Count) : NodeSignal;
+
+/// <summary>Asks the peer for the broadcasts that it still keeps. The answer is <see cref="BroadcastsRecalled"/>.</summary>
+internal sealed record RecallBroadcasts : NodeSignal;
+
+/// <summary>The broadcasts that the peer keeps, in the order of their arrival. It comes in order with <see cref="BroadcastsHeard"/>.</summary>
+internal sealed record BroadcastsRecalled(IReadOnlyList<Envelope> Envelopes) : NodeSignal;
+
+internal sealed record TopicsReported(TopicCounters Counters) : NodeSignal;
+
+internal abstract record TopicRequest : NodeRequest;
+
+/// <summary>Answered when the other nodes know of the subscriber, and its group has begun if it has one.</summary>
+internal sealed record AddSubscriber(Registration To, HostRef Subscriber) : TopicRequest
+{
+    /// <summary>Whether it gets objects without waiting for earlier ones.</summary>
+    public bool IsAtOnce { get; init; }
+
+    /// <summary>Whether it first gets the objects that the peer still keeps.</summary>
+    public bool WithRecent { get; init; }
+
+    /// <summary>Subscribers of topics and patterns do not start the router. They wait until a publisher greets their node.</summary>
+    public bool StartsRouter { get; init; } = To.Kind is not (RegistrationKind.Topic or RegistrationKind.Pattern or RegistrationKind.Named);
+}
+
+/// <summary>Answered when nothing more will come. A member of a group first has a moment to confirm its messages.</summary>
+internal sealed record RemoveSubscriber(Registration From, HostRef Subscriber) : TopicRequest;
+
+/// <summary>Ends all subscriptions of a subscriber that has stopped.</summary>
+internal sealed record RemoveStopped(HostRef Subscriber) : TopicRequest;
+
+/// <summary>A member of a group has handled a message.</summary>
+internal sealed record ConfirmTask(OpenTask Task) : TopicRequest;
+
+/// <summary>Has the router take part, because an object waits for it.</summary>
+internal sealed record StartRouter : TopicRequest;
+
+/// <summary>Answered with an array of <see cref="ListenerInfo"/>: those of one topic, or all.</summary>
+internal sealed record ListListeners(string? Topic, bool IsOfThisNode = false) : TopicRequest;
+
+/// <summary>Answered when this node's members have finished their messages, and other nodes can take over its groups.</summary>
+internal sealed record LeaveGroups : TopicRequest;
+
+/// <summary>Answered after the goodbye. That follows when the other nodes have what was sent to them, or at the deadline.</summary>
+internal sealed record LeaveTopics(Instant Deadline) : TopicRequest;

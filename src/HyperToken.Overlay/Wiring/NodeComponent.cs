@@ -1,0 +1,72 @@
+namespace HyperToken.Overlay.Wiring;
+
+/// <summary>A part of a node that runs beside its peer. All times are by the peer's clock.</summary>
+internal interface INodeComponent
+{
+    /// <summary>The time at which <see cref="Advance"/> has to be called next. After an input it has usually passed.</summary>
+    Instant NextDeadline { get; }
+
+    /// <summary>Takes an input. The work that it causes may wait for <see cref="Advance"/>, so that many inputs share it.</summary>
+    void Handle(NodeSignal signal, Instant now);
+
+    /// <summary>Does everything that the inputs have made possible, and everything that is due.</summary>
+    void Advance(Instant now);
+}
+
+/// <summary>Carries signals to the parts that <see cref="NodeWiring"/> names. No call may enter the sender again.</summary>
+internal interface INodeOutput
+{
+    void Signal(NodeSignal signal);
+}
+
+/// <summary>A message between the parts of a node. It is data, and its sender does not change it afterwards.</summary>
+internal abstract record NodeSignal;
+
+/// <summary>A request. If it has a caller, that gets an <see cref="Answer"/>.</summary>
+internal abstract record NodeRequest : NodeSignal
+{
+    public HostRef Caller { get; init; }
+}
+
+/// <summary>Stands for something of the host, such as an actor or a caller. The core only compares it and hands it back.</summary>
+internal readonly record struct HostRef(object? Target)
+{
+    public static HostRef None => default;
+}
+
+/// <summary>The time and the output that all classes of one component share.</summary>
+internal abstract record ComponentContext(INodeOutput Output)
+{
+    private Instant _deadline = Instant.Never;
+
+    public Instant Now { get; set; }
+
+    /// <summary>Whether a time has come. If not, the component advances again at that time, so nothing has to poll.</summary>
+    public bool HasCome(Instant time)
+    {
+        if (Now < time)
+            WakeAt(time);
+
+        return Now >= time;
+    }
+
+    public void WakeAt(Instant time) => _deadline = Instant.Min(_deadline, time);
+
+    /// <summary>Returns the earliest time that was asked for since the last call.</summary>
+    public Instant TakeDeadline()
+    {
+        (var deadline, _deadline) = (_deadline, Instant.Never);
+        return deadline;
+    }
+
+    public void Signal(NodeSignal signal) => Output.Signal(signal);
+
+    public void Warn(string subject, string message) => Signal(new Warning(subject, message));
+
+    /// <summary>Ends a request, unless nobody waits for it.</summary>
+    public void Answer(HostRef caller, object? result = null)
+    {
+        if (caller != HostRef.None)
+            Signal(new Answer(caller, result));
+    }
+}

@@ -1,0 +1,34 @@
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Overlay.Wiring;
+
+/// <summary>A link has opened, or has replaced another one to the same peer.</summary>
+/// <param name="Contact">The other side.</param>
+/// <param name="Member">Its address in the cluster if the link proves that it is a member, otherwise null.</param>
+/// <param name="Abilities">The frames that it accepts.</param>
+internal sealed record NeighbourLinked(Contact Contact, string? Member, LinkAbilities Abilities) : NodeSignal
+{
+    /// <summary>The host's link, if the topics may send their packets over it.</summary>
+    public HostRef Link { get; init; }
+}
+
+internal sealed record NeighbourUnlinked(PeerId Id) : NodeSignal;
+
+/// <summary>A peer has neither a link nor a place in the routing table any more.</summary>
+internal sealed record NeighbourGone(PeerId Id) : NodeSignal;
+
+/// <summary>Lists the other members of the cluster, reachable or not. It comes only while this node is a member itself.</summary>
+internal sealed record MembersChanged(IReadOnlyList<string> Others) : NodeSignal;
+
+/// <summary>The peer has begun or ended its first search for its network.</summary>
+internal sealed record JoiningChanged(bool IsJoining) : NodeSignal;
+
+/// <summary>Opens a link, unless there is one.</summary>
+internal sealed record Connect(Contact To) : NodeSignal;
+
+/// <summary>Ends a request of the application. Most requests have no result.</summary>
+internal sealed record Answer(HostRef Caller, object? Result) : NodeSignal;
+
+/// <summary>Warns the operator. A host may leave out warnings that repeat a subject.</summary>
+internal sealed record Warning(string Subject, string Message) : NodeSignal;

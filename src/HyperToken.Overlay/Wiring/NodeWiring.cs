@@ -1,0 +1,49 @@
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Topics;
+
+namespace HyperToken.Overlay.Wiring;
+
+/// <summary>
+/// Connects the parts of a node: its peer, its log and its topics. They share no state, and this is the only place that decides which
+/// part receives which signal. So a simulated node and a live one behave the same.
+/// </summary>
+internal static class NodeWiring
+{
+    /// <exception cref="ArgumentOutOfRangeException">The signal has no addressee, because a new signal was not wired.</exception>
+    public static NodePart AddresseesOf(NodeSignal signal) => signal switch
+    {
+        // The peer reports what it hears, and does what needs its links.
+        NeighbourLinked or NeighbourUnlinked or MembersChanged => NodePart.Log | NodePart.Topics,
+        BroadcastsKept or LogFrameArrived or PeerCrashed or MemberVacant or DirectoryFound => NodePart.Log,
+        BroadcastsHeard or OwnObjectBroadcast or PacketArrived or NeighbourGone or JoiningChanged => NodePart.Topics,
+        BroadcastsTaken or BroadcastsRecalled => NodePart.Topics,
+        SendLogFrame or SendPacket or Connect or ConnectToMember or FindDirectory or BroadcastObject or RecallBroadcasts => NodePart.Peer,
+        LogInputRead or DiskWaitEnded or LogReported or TopicsReported or LogRequest => NodePart.Peer,
+
+        // A group is a named subscription whose subscriber is the group's dispatcher.
+        StartSubscription or StopSubscriptions or SubscriberStopped or DeliverySettled or GapHeard => NodePart.Log,
+        SubscriberSignal { Key.IsGroup: true } => NodePart.Topics,
+        SubscriberSignal => NodePart.Application,
+
+        TopicRequest => NodePart.Topics,
+        Answer or Warning or CursorSought => NodePart.Application,
+        _ => throw new ArgumentOutOfRangeException(nameof(signal), signal, "This signal is not wired to any part of a node."),
+    };
+}
+
+/// <summary>The parts of a node. Each has one owner: an actor, or a field of a simulated node.</summary>
+[Flags]
+internal enum NodePart
+{
+    None = 0,
+    Peer = 1,
+
+    /// <summary><see cref="LogComponent"/>.</summary>
+    Log = 2,
+
+    /// <summary><see cref="TopicComponent"/>.</summary>
+    Topics = 4,
+
+    /// <summary>The callers, the subscribers and the operator.</summary>
+    Application = 8,
+}

@@ -1,0 +1,180 @@
+using HyperToken.Overlay;
+using HyperToken.Overlay.Log;
+
+namespace HyperToken.Simulation.Checking;
+
+/// <summary>Judges one subscription over all its processes. Tell it the events in the order of their times.</summary>
+internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKind kind, string name, string topic)
+{
+    public const string NoSilentLoss = "an accepted message is delivered, or reported as a gap";
+    public const string NoFalseGap = "no gap names a message that a live node has";
+    public const string Marks = "every repetition is marked";
+    public const string Order = "a subscriber gets each publisher's messages in order";
+    public const string Progress = "a subscription moves";
+    public const string CursorFound = "a cursor that is kept is found";
+    public const string LostCursorWarns = "a subscription that has lost its cursor warns";
+    public const string OrderlyStop = "an orderly stop repeats nothing";
+    public const string FewMarks = "marks cover a few seconds";
+
+    /// <summary>More than the time for which a subscription takes a lease.</summary>
+    private static readonly TimeSpan LeaseTime = TimeSpan.FromSeconds(6);
+
+    private readonly Queue<Instant> _recent = [];
+    private readonly Dictionary<MessageHistory, Receipt> _receipts = [];
+    private readonly Dictionary<ProcessHistory, Instant> _firstReceiptOf = [];
+    private readonly Dictionary<(ProcessHistory Subscriber, ProcessHistory Publisher), ulong> _latest = [];
+    private readonly List<GapHistory> _gaps = [];
+    private readonly List<Run> _runs = [];
+    private readonly Exceptions _exceptions = new(history, kind);
+    private int _peakPace;
+    private int _needlessMarks;
+
+    public SubscriptionKind Kind => kind;
+
+    /// <summary>The time of its latest message or gap.</summary>
+    public Instant MovedAt { get; private set; }
+
+    /// <summary>Notes that a process runs the subscription, or is a member of the group.</summary>
+    /// <param name="process">The process.</param>
+    /// <param name="since">The time from which a new subscription is owed messages.</param>
+    /// <param name="at">The time at which it has begun.</param>
+    public void OnBegun(ProcessHistory process, Instant since, Instant at) => _runs.Add(new Run(process, since, at));
+
+    /// <summary>Notes that a process has found no cursor. That comes before <see cref="OnBegun"/>.</summary>
+    public void OnBegunAnew(ProcessHistory process, Instant at, bool hasWarned)
+    {
+        var mustFind = _exceptions.MustFindCursor(_runs, process, at);
+        if (_exceptions.OnBegunAnew(process, at) is false || _runs.Count == 0)
+            return;
+
+        if (mustFind)
+            history.Violate(CursorFound, at, $"{name} begins anew on {process}");
+        else if (!hasWarned && !_exceptions.FileHasCursor(_runs))
+            history.Violate(LostCursorWarns, at, $"{name} begins anew on {process}");
+    }
+
+    /// <summary>Notes that a handler begins with a message, and has just read its mark.</summary>
+    public void OnReceived(ProcessHistory process, MessageHistory message, bool isMarked, Instant at)
+    {
+        MovedAt = at;
+        _firstReceiptOf.TryAdd(message.Publisher, at);
+        CheckOrder(process, message, isMarked, at);
+        if (_receipts.TryGetValue(message, out var earlier))
+            CheckRepetition(earlier, process, message, isMarked, at);
+        else if (kind == SubscriptionKind.Named)
+            CheckMarks(process, isMarked, at);
+
+        _receipts[message] = new Receipt(process, at);
+    }
+
+    public void OnConfirmed(ProcessHistory process, MessageHistory message, Instant at)
+    {
+        if (_receipts[message] is var receipt && receipt.Process == process)
+            receipt.ConfirmedAt = at;
+    }
+
+    public void OnGap(ProcessHistory process, GapHistory gap, Instant at)
+    {
+        MovedAt = at;
+        var isRepeated = _gaps.Contains(gap);
+        _gaps.Add(gap);
+        var named = isRepeated ? [] : Outstanding().Where(gap.Names);
+        if (named.FirstOrDefault(message => _exceptions.IsInReach(message, process, at)) is { } kept)
+            history.Violate(NoFalseGap, at, $"{name} on {process} gives up {kept}");
+    }
+
+    /// <summary>Returns the messages that it is owed, and has neither got nor been told to be lost, with the exception that explains each.</summary>
+    public IEnumerable<(MessageHistory Message, Excuse? Excuse)> Missing()
+    {
+        var owedSince = _exceptions.OwedSince(_runs);
+        foreach (var lost in Outstanding().Where(message => !_gaps.Exists(gap => gap.Names(message))).GroupBy(message => message.Publisher))
+        {
+            var unplaced = _gaps.FindAll(gap => gap.First == 0 && (gap.Publisher ?? lost.Key) == lost.Key);
+            var excused = lost.Select(message => (message, Excuse: message.At < owedSince ? Excuse.CursorLost : ExcuseOf(message))).ToArray();
+            if (unplaced.Exists(gap => gap.Count is null) || unplaced.Sum(gap => gap.Count) >= excused.Count(each => each.Excuse is null) && unplaced.Count > 0)
+                excused = Array.FindAll(excused, each => each.Excuse is null && Exceptions.IsKeptAtEnd(each.message) && unplaced.TrueForAll(gap => gap.Count is null));
+
+            foreach (var each in excused)
+                yield return each;
+        }
+    }
+
+    public void Finish(Instant now)
+    {
+        foreach (var (message, excuse) in Missing())
+        {
+            if (excuse is not null)
+                history.Count(excuse.Value);
+            else
+                history.Violate(NoSilentLoss, now, $"{name} lacks {message}");
+        }
+    }
+
+    /// <summary>A group begins with its first dispatcher, which other members do not wait for.</summary>
+    private Instant Since => kind == SubscriptionKind.Group ? Instant.Max(_runs[0].Since, _exceptions.CreatedAt) : _runs[0].Since;
+
+    private IEnumerable<MessageHistory> Outstanding() => _runs.Count == 0 ? [] : history.Messages.Where(message =>
+        message.IsAccepted && message.Topic == topic && message.At > Since && !_receipts.ContainsKey(message)
+        && (kind != SubscriptionKind.Plain || _exceptions.IsOwedToPlain(message, _runs[0].Process)));
+
+    private Excuse? ExcuseOf(MessageHistory message) => kind == SubscriptionKind.Plain
+        ? null
+        : _exceptions.OfLoss(message, _runs, _firstReceiptOf.GetValueOrDefault(message.Publisher, Instant.Never));
+
+    /// <summary>A named subscription goes back only for the marked replay after a late cursor. A plain one waits for a message only so long.</summary>
+    private void CheckOrder(ProcessHistory process, MessageHistory message, bool isMarked, Instant at)
+    {
+        var latest = _latest.GetValueOrDefault((process, message.Publisher));
+        _latest[(process, message.Publisher)] = Math.Max(latest, message.Number);
+        var mayGoBack = kind switch
+        {
+            SubscriptionKind.Named => isMarked && _exceptions.HasBegunAnew,
+            SubscriptionKind.Plain => process.IsTroubled(message.At + -history.SettleTime, at) || !message.Publisher.IsCalm(message.At, at),
+            _ => true,
+        };
+        if (message.Number < latest && !mayGoBack)
+            history.Violate(Order, at, $"{name} on {process} gets {message} after number {latest}");
+    }
+
+    /// <summary>A restart that finds the last save marks only what its lease covers, for each publisher.</summary>
+    private void CheckMarks(ProcessHistory process, bool isMarked, Instant at)
+    {
+        _needlessMarks = isMarked ? _needlessMarks + 1 : 0;
+        if (!isMarked)
+            _recent.Enqueue(at);
+        while (_recent.TryPeek(out var oldest) && at - oldest > LeaseTime)
+            _recent.Dequeue();
+
+        _peakPace = Math.Max(_peakPace, _recent.Count);
+        var isFirstHand = !_exceptions.HasBegunAnew && (process.File is null ? history.Processes.TrueForAll(each => each.File is null) : _runs.TrueForAll(run => run.Process.File == process.File));
+        if (isFirstHand && _needlessMarks > _peakPace + (new LogSettings().MaxUnconfirmed * _firstReceiptOf.Count))
+            history.Violate(FewMarks, at, $"{name} on {process} gets {_needlessMarks} marked messages for the first time");
+    }
+
+    private void CheckRepetition(Receipt earlier, ProcessHistory process, MessageHistory message, bool isMarked, Instant at)
+    {
+        var excuse = _exceptions.OfRepetition(_runs, earlier.Process, earlier.At, process, at);
+        if (excuse is not null)
+            history.Count(excuse.Value);
+        else if (!isMarked)
+            history.Violate(Marks, at, $"{name} on {process} gets {message}, which {earlier.Process} had");
+        else if (kind == SubscriptionKind.Named && earlier.IsFinal(history))
+            history.Violate(OrderlyStop, at, $"{name} on {process} gets {message} again");
+    }
+
+    private sealed record Receipt(ProcessHistory Process, Instant At)
+    {
+        public Instant ConfirmedAt { get; set; } = Instant.Never;
+
+        /// <summary>Whether it was confirmed in time for the last save of an orderly stop.</summary>
+        public bool IsFinal(ServiceHistory history) =>
+            Process.HasStoppedInOrder && ConfirmedAt < Process.StoppingAt + (NamedSubscription.DrainLimit * 0.9)
+            && !Process.IsTroubled(Process.StoppingAt + -history.SettleTime, Process.EndedAt);
+    }
+}
+
+/// <summary>A process in which a subscription has begun.</summary>
+/// <param name="Process">The process.</param>
+/// <param name="Since">The time from which a new subscription is owed messages.</param>
+/// <param name="At">The time at which it has begun.</param>
+internal sealed record Run(ProcessHistory Process, Instant Since, Instant At);

@@ -1,0 +1,136 @@
+using HyperToken.Overlay;
+using HyperToken.Simulation.Services;
+
+namespace HyperToken.Simulation.Search;
+
+/// <summary>Draws the faults of a <see cref="RandomService"/>, and plays its supervisor, which restarts every node that ends.</summary>
+internal sealed class RandomFaults
+{
+    /// <summary>Longer than an orderly stop takes. Then the supervisor kills the process.</summary>
+    private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(10);
+
+    private readonly Service _service;
+    private readonly Dice _dice;
+    private readonly Action<ServiceNode, int> _publish;
+    private readonly List<string> _described = [];
+    private readonly bool _changesAddresses;
+
+    /// <param name="service">The service, with its nodes.</param>
+    /// <param name="dice">The choices.</param>
+    /// <param name="publish">Has a node publish so many bytes.</param>
+    public RandomFaults(Service service, Dice dice, Action<ServiceNode, int> publish)
+    {
+        (_service, _dice, _publish, _changesAddresses) = (service, dice, publish, dice.Chance(25));
+        service.Cluster.Downed = OnDowned;
+        foreach (var node in service.Nodes.Where(_ => dice.Chance(15)))
+            node.ClockOffset += Skew();
+    }
+
+    /// <summary>The time at which all faults so far are over.</summary>
+    public Instant EndAt { get; private set; }
+
+    /// <summary>Begins a fault. It may well overlap earlier ones.</summary>
+    public void Begin()
+    {
+        var node = _dice.OneOf([.. _service.Nodes]);
+        var some = _dice.Chance(60) ? [node] : _service.Nodes.FindAll(each => each == node || _dice.Chance(60));
+        var (names, length) = (string.Join('+', some), _dice.UpTo(_dice.OneOf(2, 15, 15, 60, 200)));
+        var (name, begin) = _dice.OneOf<(string, Action)>(
+            ($"{names} stopped", () => some.ForEach(each => Stop(each, length))),
+            ($"{names} stopped", () => some.ForEach(each => Stop(each, length))),
+            ($"all but {node} restarted in turn, while it is away", () => RestartOthersInTurn(node)),
+            ($"{names} killed", () => some.ForEach(each => Kill(each, length))),
+            ("all killed", () => _service.Nodes.ForEach(each => Kill(each, _dice.UpTo(length.TotalSeconds)))),
+            ("all downed", _service.Cluster.DownAll),
+            ($"{names} paused", () => some.ForEach(each => each.Pause(length))),
+            ($"{node} paused until it is killed", () => PauseAndKill(node, length)),
+            ($"{names} cut off", () => some.ForEach(each => each.Cut(length, side: _described.Count))),
+            ($"{node} cut off one way", () => node.Cut(length, _described.Count, _dice.OneOf(CutDirection.Incoming, CutDirection.Outgoing))),
+            ($"{node} killed, its file lost or older", () => LoseFile(node, length)),
+            ($"the clock of {node} set, and it restarts", () => SetClock(node, length)));
+        _described.Add(FormattableString.Invariant($"{name} at {_service.Now.Micros / 1e6:0.0}+{length.TotalSeconds:0.0} s"));
+        _service.Note("fault", _described[^1]);
+        EndAt = Instant.Max(EndAt, _service.Now + length);
+        begin();
+    }
+
+    public override string ToString() => string.Join(", ", _described);
+
+    private TimeSpan Skew() => _dice.OneOf(TimeSpan.FromMinutes(10), TimeSpan.FromDays(3)) * _dice.OneOf(1, -1);
+
+    private void Stop(ServiceNode node, TimeSpan length)
+    {
+        node.Stop();
+        RestartAfter(node, StopLimit + length);
+    }
+
+    private void RestartOthersInTurn(ServiceNode away)
+    {
+        var others = _service.Nodes.FindAll(node => node != away);
+        var turn = 2 * StopLimit;
+        Stop(away, others.Count * turn);
+        foreach (var (index, node) in others.Index())
+            _service.After((index * turn) + (StopLimit / 2), () => Stop(node, TimeSpan.Zero));
+    }
+
+    /// <summary>Kills a node while its last messages are on their way to the disk and to the others.</summary>
+    private void Kill(ServiceNode node, TimeSpan length)
+    {
+        for (var burst = _dice.OneOf(0, 0, 3); burst > 0; burst--)
+            _publish(node, 20);
+
+        var life = node.Life;
+        _service.After(_dice.UpTo(0.01), () => life.End(isOrderly: false));
+        RestartAfter(node, length + TimeSpan.FromSeconds(0.02));
+    }
+
+    private void PauseAndKill(ServiceNode node, TimeSpan length)
+    {
+        node.Pause(length);
+        RestartAfter(node, length + _dice.UpTo(1));
+    }
+
+    private void LoseFile(ServiceNode node, TimeSpan length)
+    {
+        var other = _dice.Chance(50) ? node.Store?.Copy() : new MemoryStore();
+        _service.After(_dice.UpTo(15), () =>
+        {
+            node.Crash();
+            if (node.Store is not null)
+                node.ReplaceFile(other!);
+
+            RestartAfter(node, length);
+        });
+        EndAt += TimeSpan.FromSeconds(15);
+    }
+
+    private void SetClock(ServiceNode node, TimeSpan length)
+    {
+        node.ClockOffset += Skew();
+        _service.After(_dice.UpTo(10), () => Stop(node, length));
+        EndAt += TimeSpan.FromSeconds(10);
+    }
+
+    /// <summary>A downed node shuts down in order, as soon as it runs.</summary>
+    private void OnDowned(NodeLife life)
+    {
+        life.History.Troubles.Add((_service.Now, Instant.Never));
+        life.Do(() => Stop(life.Node, _dice.UpTo(15)));
+    }
+
+    /// <summary>Replaces the node's present life, unless another fault does so first.</summary>
+    private void RestartAfter(ServiceNode node, TimeSpan delay)
+    {
+        var life = node.Life;
+        EndAt = Instant.Max(EndAt, _service.Now + delay);
+        _service.After(delay, () =>
+        {
+            if (node.Life != life)
+                return;
+
+            node.Crash();
+            node.Address = _changesAddresses ? $"{node} at {_service.Lives.Count}" : node.Address;
+            node.Start();
+        });
+    }
+}

@@ -1,0 +1,195 @@
+using System.Buffers.Binary;
+using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Wiring;
+using HyperToken.Simulation.Checking;
+
+namespace HyperToken.Simulation.Services;
+
+/// <summary>The program in one <see cref="NodeLife"/>. It publishes, hands messages to its subscribers, and stops as a live node does.</summary>
+internal sealed class SimulatedApplication(Service service, NodeLife life) : ITopicOutput
+{
+    private static readonly TimeSpan DiskLimit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LeaveWait = new PublishSettings().LeaveWait;
+
+    private readonly Dictionary<ulong, Publication> _broadcasts = [];
+    private readonly Queue<Publication> _selective = [];
+    private Instant _leaveAt = Instant.Never;
+
+    /// <summary>Its messages, in the order of their numbers.</summary>
+    public List<Publication> Published { get; } = [];
+
+    public HashSet<string> Warnings { get; } = [];
+
+    /// <summary>The named subscribers and the member of the group. They hear whether their subscription begins anew here.</summary>
+    public Dictionary<SubscriptionKey, SubscriberLife> Subscribers { get; } = [];
+
+    private SimulatedParts Parts => life.Parts;
+
+    /// <summary>Broadcasts a message of the peer.</summary>
+    /// <param name="bytes">The length of the payload.</param>
+    /// <param name="copies">The number of files to wait for, if more than its own.</param>
+    public void Broadcast(int bytes, int copies = 0) => Call(topic: "", bytes, message => Send(message, "event", new byte[bytes], copies));
+
+    /// <summary>Publishes an object to the topic.</summary>
+    public void Publish(int bytes) => Call(Service.Topic, bytes, message =>
+    {
+        Parts.StartTopics();
+        if (service.IsSelective)
+        {
+            _selective.Enqueue(message);
+            Parts.Signal(new StartRouter());
+            return;
+        }
+
+        Send(message, TopicMessage.MessageType, PayloadOf(message), copies: 0);
+        Parts.Signal(new OwnObjectBroadcast(message.Topic, new HostRef(message)));
+    });
+
+    /// <summary>Returns the publication that one of its broadcasts carries, if any.</summary>
+    public Publication? BroadcastOf(EnvelopeBody body) => _broadcasts.GetValueOrDefault(body.Sequence);
+
+    /// <summary>Stops the subscriptions, then the topics, and then the peer, as <c>HyperTokenPeer.LeaveAsync</c> does.</summary>
+    public void Leave()
+    {
+        var open = (Parts.Log is null ? 0 : 1) + (Parts.Topics is null ? 0 : 1);
+        var stopped = Then(() => _ = --open == 0 && LeaveTopics());
+        if (Parts.Log is not null)
+            Parts.Signal(new LogRequest(new StopSubscriptions(Key: null) { Caller = stopped }));
+        if (Parts.Topics is not null)
+            Parts.Signal(new LeaveGroups { Caller = stopped });
+        if (open == 0)
+            LeaveTopics();
+    }
+
+    /// <summary>Goes on with whatever has waited. Call it after each input.</summary>
+    public void Continue()
+    {
+        while (Parts.Topics is { KnowsListeners: true, HasRoom: true, HasLeft: false } topics && _selective.TryDequeue(out var message))
+        {
+            var routed = new RoutedObject(TopicRoute.Topic, message.Topic, PayloadOf(message), new HostRef(message), IsBroadcastAnyway: false);
+            if (topics.Route(routed, life.Clock).Broadcast is { } broadcast)
+                Parts.Signal(broadcast);
+            else
+                message.IsAccepted = true;
+        }
+
+        Parts.Topics?.ObjectsWait = _selective.Count > 0;
+        if (_leaveAt != Instant.Never && (life.Clock >= _leaveAt || life.Peer.Peer is { OwnUnacknowledged: 0, Unsent: 0 }))
+        {
+            Parts.Log?.Close();
+            life.End(isOrderly: true);
+        }
+    }
+
+    public void Handle(NodeSignal signal)
+    {
+        switch (signal)
+        {
+            case SubscriberSignal { Subscriber.Target: SubscriberLife subscriber } forSubscriber:
+                subscriber.Handle(forSubscriber);
+                break;
+            case Answer { Caller.Target: Action then }:
+                life.DoAfter(TimeSpan.Zero, then);
+                break;
+            case BroadcastObject broadcast:
+                Send(Read(TopicMessage.TryRead(broadcast.Payload.Span)!), TopicMessage.MessageType, broadcast.Payload, copies: 0);
+                if (broadcast.Receipt is not null)
+                    Parts.Signal(broadcast.Receipt);
+
+                break;
+            case DiskWaitEnded ended when _broadcasts.TryGetValue(ended.Wait.Number, out var message):
+                (message.IsAccepted, message.Failure) = (ended.Failure is null, ended.Failure);
+                break;
+            case Warning warning:
+                if (Warnings.Add(warning.Message))
+                    service.Note(life.History, warning.Message);
+
+                break;
+            case CursorSought sought:
+                service.Note(life.History, sought);
+                Subscribers.GetValueOrDefault(sought.Key)?.OnCursorSought(sought.Origin);
+                break;
+        }
+    }
+
+    /// <summary>Returns the caller of a request, which goes on when that is answered.</summary>
+    public static HostRef Then(Action action) => new(action);
+
+    public Publication? Read(TopicMessage message) =>
+        message.Content.IsEmpty ? null : (Publication)service.History.Messages[BinaryPrimitives.ReadInt32LittleEndian(message.Content.Span)];
+
+    void ITopicOutput.Deliver(TopicMessage message, ReadOnlySpan<HostRef> receivers) => Deliver(Read(message)!, receivers);
+
+    void ITopicOutput.DeliverOwn(HostRef message, ReadOnlySpan<HostRef> receivers) => Deliver((Publication)message.Target!, receivers);
+
+    void ITopicOutput.Deliver(TopicMessage message, OpenTask task, HostRef member) =>
+        ((SubscriberLife)member.Target!).Receive(Read(message)!, () => task.MayBeRepeated, new ConfirmTask(task));
+
+    void ITopicOutput.ReportGap(SubscriptionKey group, LogGap gap, HostRef member) => ((SubscriberLife)member.Target!).Receive(gap);
+
+    private static void Deliver(Publication message, ReadOnlySpan<HostRef> receivers)
+    {
+        foreach (var receiver in receivers)
+            ((SubscriberLife)receiver.Target!).Receive(message, static () => false, confirmation: null);
+    }
+
+    private byte[] PayloadOf(Publication message)
+    {
+        var content = new byte[Math.Max(message.Bytes, sizeof(int))];
+        BinaryPrimitives.WriteInt32LittleEndian(content, message.Index);
+        return new TopicMessage(message.Topic, SerializerId: 0, Manifest: "", content, Sender: "") { IsSelective = service.IsSelective }.ToPayload();
+    }
+
+    /// <summary>A program publishes nothing once it has begun to stop.</summary>
+    private void Call(string topic, int bytes, Action<Publication> publish) => life.Do(() =>
+    {
+        if (life.History.StoppingAt != Instant.Never)
+            return;
+
+        var message = new Publication(life.History, (ulong)Published.Count + 1, topic, service.Now, bytes, service.History.Messages.Count);
+        Published.Add(message);
+        service.History.Messages.Add(message);
+        publish(message);
+    });
+
+    private void Send(Publication? message, string type, ReadOnlyMemory<byte> payload, int copies)
+    {
+        var sequence = life.Peer.BroadcastPacked(type, payload, life.Clock).Sequence;
+        if (message is null)
+            return;
+
+        (_broadcasts[sequence], message.Sequence) = (message, sequence);
+        if (copies > 0 || life.History.File is not null)
+            Parts.StartLog().AwaitDisk(new DiskWait(life.Stream, sequence, Math.Max(1, copies), DiskLimit));
+        else
+            message.IsAccepted = true;
+    }
+
+    private bool LeaveTopics()
+    {
+        var deadline = life.Clock + LeaveWait;
+        var left = () => life.DoAfter((_leaveAt = deadline) - life.Clock, static () => { });
+        if (Parts.Topics is null)
+            left();
+        else
+            Parts.Signal(new LeaveTopics(deadline) { Caller = Then(left) });
+
+        return true;
+    }
+}
+
+/// <summary>A message of a simulated service.</summary>
+internal sealed class Publication(ProcessHistory publisher, ulong number, string topic, Instant at, int bytes, int index)
+    : MessageHistory(publisher, number, topic, at)
+{
+    public int Bytes => bytes;
+
+    /// <summary>Its place in <see cref="ServiceHistory.Messages"/>, which its content names.</summary>
+    public int Index => index;
+
+    /// <summary>Why its publisher's wait for disks has failed, or null.</summary>
+    public Exception? Failure { get; set; }
+}

@@ -1,0 +1,80 @@
+using HyperToken.Overlay;
+
+namespace HyperToken.Simulation.Services;
+
+/// <summary>Stands in for the membership of Akka.Cluster and its default split-brain resolver, which keeps the majority.</summary>
+internal sealed class SimulatedCluster(Service service)
+{
+    /// <summary>Akka.Cluster removes an unreachable member after about this time.</summary>
+    private static readonly TimeSpan DownAfter = TimeSpan.FromSeconds(25);
+    private static readonly TimeSpan GossipInterval = TimeSpan.FromMilliseconds(500);
+
+    private readonly List<NodeLife> _joining = [];
+    private readonly List<NodeLife> _members = [];
+    private readonly Dictionary<NodeLife, Instant> _unreachableSince = [];
+    private bool _gossips;
+
+    /// <summary>Hears of each running life that the cluster has downed. If it is not set, the cluster removes only dead members.</summary>
+    public Action<NodeLife>? Downed { get; set; }
+
+    public void Join(NodeLife life)
+    {
+        service.After(GossipInterval, () => _joining.Add(life));
+        if (!_gossips)
+            Gossip();
+
+        _gossips = true;
+    }
+
+    public void Leave(NodeLife life) => _members.Remove(life);
+
+    public void DownAll() => _members.ToList().ForEach(Down);
+
+    private void Gossip()
+    {
+        service.After(GossipInterval, Gossip);
+        foreach (var member in _members)
+            _unreachableSince[member] = IsReachable(member) ? Instant.Never : Instant.Min(_unreachableSince[member], service.Now);
+
+        if (_members.Exists(member => _unreachableSince[member] + DownAfter <= service.Now))
+            Resolve();
+
+        _joining.RemoveAll(life => life.HasEnded || TryAdmit(life));
+        foreach (var member in _members.Where(IsReachable))
+            member.OnMembers([.. _members.Where(other => other != member).Select(other => other.Address)]);
+    }
+
+    /// <summary>A node forms a new cluster only if no member runs. A new process at an address replaces the earlier one.</summary>
+    private bool TryAdmit(NodeLife life)
+    {
+        if (_members.TrueForAll(member => member.HasEnded))
+            _members.Clear();
+        if (!IsReachable(life) || (_members.Count > 0 && !_members.Exists(IsReachable)))
+            return false;
+
+        _members.RemoveAll(member => member.Address == life.Address);
+        _members.Add(life);
+        _unreachableSince[life] = Instant.Never;
+        return true;
+    }
+
+    private void Resolve()
+    {
+        var reachable = _members.FindAll(IsReachable);
+        var lead = (2 * reachable.Count) - _members.Count;
+        var hasMajority = lead > 0 || (lead == 0 && reachable.Contains(_members.MinBy(member => member.Address)!));
+        if (Downed is null)
+            _members.RemoveAll(member => _unreachableSince[member] + DownAfter <= service.Now);
+        else
+            _members.FindAll(member => !hasMajority || !reachable.Contains(member)).ForEach(Down);
+    }
+
+    private void Down(NodeLife member)
+    {
+        _members.Remove(member);
+        if (!member.HasEnded)
+            Downed?.Invoke(member);
+    }
+
+    private bool IsReachable(NodeLife life) => !life.HasEnded && (Downed is null || !life.History.IsTroubled(service.Now, service.Now) || life.IsOnlyJoining);
+}
