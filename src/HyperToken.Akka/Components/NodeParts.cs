@@ -166,6 +166,13 @@ internal sealed class NodeParts
         _outbox.Flush();
     }
 
+    /// <summary>Has the log hand over what it keeps, the peer's last broadcasts included.</summary>
+    public void HandOverLog()
+    {
+        Log?.Gateway.Flush();
+        _outbox.Signal(new HandOverLog());
+    }
+
     public PeerLog StartLog()
     {
         if (Log is not null)

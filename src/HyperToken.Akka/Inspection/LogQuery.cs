@@ -31,7 +31,12 @@ internal sealed record LogView(
 /// <summary>Shows a named subscription. <see cref="SubscriptionReport"/> explains the fields.</summary>
 internal sealed record SubscriptionView(string Name, string? Topic, string State, long Behind, double DelayMs, int Unconfirmed, long Gaps)
 {
+    public bool MayHaveLostCursor { get; init; }
+
     public static SubscriptionView Of(SubscriptionReport report) => new(
         report.Name, report.Topic.Length > 0 ? report.Topic : null, Words.Of(report.State), report.Behind, Math.Round(report.Delay.TotalMilliseconds),
-        report.Unconfirmed, report.Gaps);
+        report.Unconfirmed, report.Gaps)
+    {
+        MayHaveLostCursor = report.MayHaveLostCursor,
+    };
 }

@@ -14,14 +14,19 @@ public abstract class Confirmable : INoSerializationVerificationNeeded
 {
     private static readonly ConcurrentDictionary<Type, Func<object, bool, Action, Confirmable>> Factories = new();
     private readonly Action _confirm;
+    private volatile bool _isMarked;
 
-    private protected Confirmable(object message, bool mayBeRepeated, Action confirm) => (Message, MayBeRepeated, _confirm) = (message, mayBeRepeated, confirm);
+    private protected Confirmable(object message, bool mayBeRepeated, Action confirm) => (Message, _isMarked, _confirm) = (message, mayBeRepeated, confirm);
 
     /// <summary>The message.</summary>
     public object Message { get; }
 
-    /// <summary>Whether the subscription may have delivered it before. If not, it is new.</summary>
-    public bool MayBeRepeated { get; }
+    /// <summary>Whether the subscription may have delivered it before, or to somebody else. If not, it is new.</summary>
+    /// <remarks>In a group this can turn true while the message waits or is handled, so read it right before the work that must not repeat.</remarks>
+    public bool MayBeRepeated => _isMarked || (HasLeaseEnded?.Invoke() == true && (_isMarked = true));
+
+    /// <summary>Says whether another member of a group may have been given the message by now. Null outside a group.</summary>
+    internal Func<bool>? HasLeaseEnded { private get; set; }
 
     /// <summary>Says that this one message was handled. Any thread may call it, in any order, and more than once.</summary>
     public void Confirm() => _confirm();
@@ -51,7 +56,8 @@ public sealed class Confirmable<T>(T message, bool mayBeRepeated, Action confirm
 
 /// <summary>
 /// A named subscription has missed broadcasts that no peer keeps any more, or that this node cannot read. It goes on after them. A gap
-/// needs no confirmation, and may be reported again after a crash.
+/// needs no confirmation, and may be reported again after a crash. Without a count it says that messages <i>may</i> be lost, for example
+/// the last ones of a publisher that has ended while no node heard it.
 /// </summary>
 /// <param name="Topic">The subscription's topic, or empty for a peer's handler.</param>
 /// <param name="Name">The name of the subscription or the group.</param>

@@ -41,7 +41,7 @@ internal sealed class LogHandle(HyperTokenExtension extension, Contact self, Hyp
     /// <exception cref="LogFileException">The file cannot be used.</exception>
     public void OpenFile()
     {
-        var store = LogFiles.Open(Settings, message => extension.Limits.WarnOf($"log {nameof(OpenFile)}", message));
+        var store = LogFiles.Open(Settings, message => extension.Limits.WarnOf($"log file {KindOf(message)}", message));
         try
         {
             _opened = NewHost(store);
@@ -69,6 +69,9 @@ internal sealed class LogHandle(HyperTokenExtension extension, Contact self, Hyp
         _isStarted = true;
         return actor;
     }
+
+    /// <summary>The store's warnings differ in their last words, after the path and the figures. One kind must not hide another.</summary>
+    private static string KindOf(string warning) => string.Concat(warning.Where(char.IsLetter).TakeLast(16));
 
     private LogHost NewHost(ILogStore? store) => new(extension, settings.AskTimeout, store, _closed, output =>
         new LogContext(self, IsMember: cluster is not null, Settings, settings.Peer, output)

@@ -18,6 +18,9 @@ internal sealed class LogHost : ComponentHost
     private readonly ILogStore? _store;
     private readonly TaskCompletionSource _closed;
     private readonly LogComponent _log;
+
+    /// <summary>Whether a named subscription's cursor can outlast the process. If not, its subscriber has been warned already.</summary>
+    private readonly bool _keepsCursors;
     private readonly HashSet<string> _dialling = [];
     private readonly HashSet<LogSubscriber> _subscribers = [];
 
@@ -30,7 +33,8 @@ internal sealed class LogHost : ComponentHost
         : base(extension, "log")
     {
         (_askTimeout, _store, _closed) = (askTimeout, store, closed);
-        _log = new LogComponent(contextOf(this), store);
+        var context = contextOf(this);
+        (_log, _keepsCursors) = (new LogComponent(context, store), store is not null || context.IsMember);
     }
 
     protected override INodeComponent Component => _log;
@@ -115,11 +119,22 @@ internal sealed class LogHost : ComponentHost
     private void Announce(CursorSought sought)
     {
         var (log, key) = (Logging.GetLogger(Extension.System, this), sought.Key);
-        var isNew = sought.Origin != SubscriptionOrigin.Cursor;
-        if (key.IsGroup)
-            log.Info("This node dispatches {Group}, {Outcome}", key, isNew ? "which begins anew" : "from its cursor on");
-        else
-            log.Info("Subscription {Subscription} {Outcome}", key, isNew ? "has no earlier cursor, and begins anew" : "goes on from its cursor");
+        var subject = key.IsGroup ? $"This node dispatches {key}, which" : $"Subscription {key}";
+        if (sought.Origin == SubscriptionOrigin.NewOrLost && (_keepsCursors || key.IsGroup))
+        {
+            log.Warning(
+                "{Subject} has no earlier cursor, and begins anew. That is right at its first start. Otherwise its cursor is lost, as when " +
+                "all nodes without a file stop at once, and it misses the messages since then unless a node with a copy returns",
+                subject);
+            return;
+        }
+
+        log.Info("{Subject} {Outcome}", subject, sought.Origin switch
+        {
+            SubscriptionOrigin.Cursor => "goes on from its cursor",
+            SubscriptionOrigin.LateCursor => "has found its earlier cursor, and goes back for the messages that it has skipped",
+            _ => "has no earlier cursor, and begins anew",
+        });
     }
 
     private void Dial(string node)

@@ -4,6 +4,7 @@ using HyperToken.Components;
 using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Wire;
@@ -63,7 +64,7 @@ internal sealed partial class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         _peer.RestoreClaims(memory.Claims, blueprint.Clock.Now);
         memory.Claims = [];
         _publisher = new Publisher(blueprint, _peer, _book, Self, this, _log);
-        _departure = new Departure(_publisher);
+        _departure = new Departure(_publisher, memory.Parts);
         _application = new PeerApplication(_peer, _publisher, blueprint.Memory);
     }
 
@@ -99,7 +100,12 @@ internal sealed partial class PeerActor : UntypedActor, IWithTimers, IPeerOutput
                 break;
             case NodeMessages batch:
                 foreach (var signal in batch.Signals)
-                    Parts.Handle(signal, ActorRefs.Nobody, _now, this);
+                {
+                    if (signal is LogHandedOver)
+                        _departure.OnHandedOver();
+                    else
+                        Parts.Handle(signal, ActorRefs.Nobody, _now, this);
+                }
 
                 break;
             case NodeMessage single:

@@ -34,6 +34,9 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
     /// <summary>Whether messages are on their way through the stream, with nothing to hold them back.</summary>
     public bool IsFlowing => _stream is not null && (_lastNotice is null || (_isHeldBack == false && !_isQueueEmpty));
 
+    /// <summary>Whether every own message has left.</summary>
+    public bool IsAllSent => _queue.Count == 0 && peer.Unsent == 0;
+
     /// <summary>Whether nothing waits, and all receivers have acknowledged.</summary>
     public bool IsAllAcknowledged => _queue.Count == 0 && peer.OwnUnacknowledged == 0;
 

@@ -1,41 +1,46 @@
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
+using HyperToken.Components;
 using HyperToken.Overlay;
+using HyperToken.Overlay.Wiring;
 using HyperToken.Publishing;
 
 namespace HyperToken.Peers;
 
-/// <summary>
-/// Lets a peer leave when its own last messages are acknowledged, or when that has taken too long. A message that was only offered to a slow
-/// receiver, or got lost on the way, would be lost with the peer that alone has it.
-/// </summary>
-internal sealed class Departure
+/// <summary>Follows a <see cref="PeerDeparture"/> in the peer's actor, and remembers who waits for it.</summary>
+internal sealed class Departure(Publisher publisher, NodeParts parts)
 {
-    private readonly Publisher _publisher;
+    private readonly PeerDeparture _steps = new();
     private IActorRef? _caller;
 
-    /// <param name="publisher">Knows what is not acknowledged.</param>
-    public Departure(Publisher publisher) => _publisher = publisher;
-
-    /// <summary>When the peer leaves in any case.</summary>
-    public Instant NextDeadline { get; private set; } = Instant.Never;
+    /// <inheritdoc cref="PeerDeparture.NextDeadline"/>
+    public Instant NextDeadline => _steps.NextDeadline;
 
     /// <summary>The peer is to leave.</summary>
     /// <param name="caller">Who waits for that.</param>
     /// <param name="latest">When it leaves in any case.</param>
-    public void Request(IActorRef caller, Instant latest) => (_caller, NextDeadline) = (caller, latest);
+    public void Request(IActorRef caller, Instant latest)
+    {
+        _caller = caller;
+        _steps.Begin(latest);
+    }
+
+    public void OnHandedOver() => _steps.OnHandedOver();
 
     /// <summary>Nobody waits for a peer that has crashed meanwhile.</summary>
     public void Fail(Status.Failure failure) => _caller?.Tell(failure);
 
-    /// <summary>Whether it is time; once only.</summary>
+    /// <summary>Takes the next step. Returns true once, when it is time to say goodbye.</summary>
     public bool IsDue(Instant now, [NotNullWhen(true)] out IActorRef? caller)
     {
-        caller = _caller is not null && !_publisher.IsFlowing && (_publisher.IsAllAcknowledged || now >= NextDeadline) ? _caller : null;
-        if (caller is null)
+        caller = null;
+        if (_caller is null || publisher.IsFlowing)
             return false;
+        if (_steps.TryBeginHandOver(hasLog: parts.Log is not null, publisher.IsAllSent, now))
+            parts.HandOverLog();
+        if (_steps.IsDue(publisher.IsAllAcknowledged, now))
+            (caller, _caller) = (_caller, null);
 
-        (_caller, NextDeadline) = (null, Instant.Never);
-        return true;
+        return caller is not null;
     }
 }

@@ -5,11 +5,12 @@ using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wiring;
+using HyperToken.Peers;
 
 namespace HyperToken.Topics;
 
 /// <summary>Deserializes objects, and tells them to the actors that the core has chosen. It runs in the topics' actor.</summary>
-internal sealed class TopicDeliverer(TopicReader reader, PeerId self) : ITopicOutput
+internal sealed class TopicDeliverer(TopicReader reader, PeerId self, PeerClock clock) : ITopicOutput
 {
     public TopicReader Reader => reader;
 
@@ -39,7 +40,9 @@ internal sealed class TopicDeliverer(TopicReader reader, PeerId self) : ITopicOu
         using var span = MessageTraces.StartReceive(message, self);
         if (reader.Read(message) is var (content, sender))
         {
-            ActorOf(member).Tell(Confirmable.Of(content, task.MayBeRepeated, Confirm), sender);
+            var received = Confirmable.Of(content, mayBeRepeated: false, Confirm);
+            received.HasLeaseEnded = () => task.MayBeRepeatedAt(clock.Now);
+            ActorOf(member).Tell(received, sender);
             return;
         }
 

@@ -48,7 +48,7 @@ internal sealed class TopicHost : ComponentHost
         };
         (_broadcasts, _hasFile, _hasSelectiveTopics) = (broadcasts, log.HasFile, settings.SelectiveTopics.Count > 0);
         _context = new TopicContext(self, node, settings.Peer, log.Settings, this) { Now = Clock.Now, MaxLinks = settings.MaxLinks };
-        _deliverer = new TopicDeliverer(new TopicReader((ExtendedActorSystem)extension.System), self.Id);
+        _deliverer = new TopicDeliverer(new TopicReader((ExtendedActorSystem)extension.System), self.Id, Clock);
         _topics = new TopicComponent(_context, _deliverer, log.HasFile);
         _queue = new PublishQueue(settings.Publish);
         _queue.Pause(true);

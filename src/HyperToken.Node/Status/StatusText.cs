@@ -89,7 +89,9 @@ internal static class StatusText
             .ToArray();
         var omissions = nodes.Where(node => node.SubscriptionCount > node.Subscriptions.Count).Select(node =>
             $"{Printable.Of(node.Name)} has {node.SubscriptionCount - node.Subscriptions.Count} more, which are less behind: 'hypertoken inspect log' there shows all");
-        return rows.Length == 0 ? [] : ["", .. Table([SubscriptionColumns, .. rows], words: 4), .. omissions];
+        var doubts = nodes.SelectMany(node => node.Subscriptions.Where(each => each.MayHaveLostCursor), (node, subscription) =>
+            $"{Printable.Of(subscription.Name)} on {Printable.Of(node.Name)} has begun anew. Unless that was its first start, its cursor is lost");
+        return rows.Length == 0 ? [] : ["", .. Table([SubscriptionColumns, .. rows], words: 4), .. doubts, .. omissions];
     }
 
     private static string Summary(NetworkView network)

@@ -24,6 +24,8 @@ internal sealed class LogComponent : INodeComponent
     private readonly LogContext _context;
     private readonly StreamCatalog _catalog;
     private readonly LogFile? _file;
+    private readonly KeptCursors _cursors;
+    private readonly LogMemory _memory;
     private readonly LocalLog _local;
     private readonly ChunkCollector _chunks;
     private readonly SignatureChecks? _signatures;
@@ -37,6 +39,9 @@ internal sealed class LogComponent : INodeComponent
     private readonly SubscriptionTable _subscriptions;
     private readonly LogPartners _partners;
     private readonly DiskCopies _copies;
+    private readonly StreamEnds _ends;
+    private readonly HandOverSender _handOver;
+    private readonly HandOverReceiver _takeOver;
 
     /// <summary>The latest question of each kind from each peer. Answers cost searches, so a flood of questions gets few.</summary>
     private readonly OrderedDictionary<(LogPeer From, LogMessage.SaysOneofCase Kind), LogMessage> _questions = [];
@@ -49,18 +54,23 @@ internal sealed class LogComponent : INodeComponent
         _context = context;
         _catalog = new StreamCatalog(context);
         _file = store is null ? null : new LogFile(context, store, _catalog);
-        _local = new LocalLog(context, _catalog, _file);
+        _partners = new LogPartners(context);
+        _cursors = new KeptCursors(context, _file);
+        _memory = new LogMemory(context, _cursors, _partners, _file);
+        _local = new LocalLog(context, _catalog, _memory, _file);
         _chunks = new ChunkCollector(context);
         _requests = new LogRequests(context);
         if (context.ChecksSignatures)
             _signatures = new SignatureChecks(new ContactVerifier(new PeerCounters()), context.Peer.Signatures, new PeerCounters());
 
-        _partners = new LogPartners(context);
+        _ends = new StreamEnds(context, _catalog, _partners);
         _copies = new DiskCopies(context, _catalog, _file, _partners, _requests);
-        _heads = new HeadExchange(context, _catalog, _partners, _requests, hasFile: store is not null);
+        _heads = new HeadExchange(context, _catalog, _ends, _partners, _requests, hasFile: store is not null);
         _sender = new PageSender(context, _catalog, _local, _partners, _requests, MayPassOn);
         _fetcher = new PageFetcher(context, _local, _partners, _requests, _signatures);
-        _keepers = new CursorKeepers(context, _file, _partners, _requests);
+        _keepers = new CursorKeepers(context, _file, _cursors, _partners, _requests);
+        _handOver = new HandOverSender(context, _catalog, _cursors, _keepers, _partners, _requests);
+        _takeOver = new HandOverReceiver(context, _catalog, _local, _file, _heads, _fetcher, _requests);
         _readers = new LogReaders(context, _catalog, _local, _partners, _fetcher, _chunks);
         _subscriptions = new SubscriptionTable(context, _catalog, _keepers, _readers);
         if (store is null)
@@ -74,7 +84,7 @@ internal sealed class LogComponent : INodeComponent
     public Instant NextDeadline { get; private set; }
 
     /// <summary>A log that only answers others needs no partners.</summary>
-    private bool NeedsPartners => _file is not null || _subscriptions.All.Count > 0 || _keepers.KeepsAny || _copies.NextDeadline != Instant.Never;
+    private bool NeedsPartners => _file is not null || _subscriptions.All.Count > 0 || _cursors.All.Count > 0 || _copies.NextDeadline != Instant.Never;
 
     /// <inheritdoc cref="LocalLog.ReadOwnRecent"/>
     public IReadOnlyCollection<LogEntry> ReadOwnRecent() => _local.ReadOwnRecent();
@@ -95,7 +105,7 @@ internal sealed class LogComponent : INodeComponent
                 OnFrame(arrived.From, arrived.Frame);
                 break;
             case NeighbourLinked linked:
-                _partners.OnLinkOpened(linked.Contact, linked.Member, linked.Abilities.HasFlag(LinkAbilities.Log));
+                _partners.OnLinkOpened(linked.Contact, linked.Member, linked.Abilities);
                 break;
             case NeighbourUnlinked unlinked:
                 _partners.OnLinkClosed(unlinked.Id);
@@ -112,6 +122,10 @@ internal sealed class LogComponent : INodeComponent
             case PeerCrashed crashed:
                 _copies.FailAll(crashed.Cause);
                 break;
+            case HandOverLog:
+                _ends.CloseOwn();
+                _handOver.Begin();
+                break;
             default:
                 _subscriptions.Handle(signal);
                 break;
@@ -126,11 +140,13 @@ internal sealed class LogComponent : INodeComponent
             Tick();
 
         var hasMore = FillFile();
+        _takeOver.Advance(isLeaving: _handOver.HasBegun);
         _file?.Advance();
         _subscriptions.Advance();
+        HandOver();
         _copies.Advance();
         _sender.Advance();
-        _local.Evict();
+        _memory.Evict();
         if (_bytesRead > 0)
             _context.Signal(new LogInputRead(_bytesRead));
 
@@ -148,6 +164,9 @@ internal sealed class LogComponent : INodeComponent
     /// <summary>Writes what waits for the file, and ends every subscription.</summary>
     public void Close()
     {
+        if (_handOver.HasFailed && _file is null)
+            _context.Warn(nameof(HandOver), "This node stops before another one has taken over its messages and cursors. Subscriptions that are away may miss some.");
+
         foreach (var subscription in _subscriptions.All)
             subscription.SaveLast();
 
@@ -196,6 +215,9 @@ internal sealed class LogComponent : INodeComponent
             case { FindCursor: not null } or { KeepCursor: not null }:
                 _keepers.OnRequest(from, frame.Message);
                 break;
+            case { HandOver: not null }:
+                _takeOver.OnOffer(from, frame.Message);
+                break;
             default:
                 _requests.OnAnswer(from, frame.Message);
                 break;
@@ -217,6 +239,18 @@ internal sealed class LogComponent : INodeComponent
         _readers.OnBroadcast(stream, entry);
         if (stream.IsOwn)
             _copies.OnOwnEntry(entry);
+        if (stream.IsOwn && entry.At >= _context.StartedAt && !_handOver.HasBegun)
+            _ends.OnOwnBroadcast(stream);
+    }
+
+    private void HandOver()
+    {
+        if (_handOver is not { HasBegun: true, HasEnded: false })
+            return;
+
+        _handOver.Advance();
+        if (_handOver.HasEnded)
+            _context.Signal(new LogHandedOver());
     }
 
     /// <summary>Whether the file or another peer may get an entry. This checks its signature if that was postponed.</summary>
@@ -247,13 +281,15 @@ internal sealed class LogComponent : INodeComponent
         _catalog.Expire();
         _chunks.Expire();
         _copies.Expire();
+        _memory.Review();
         _partners.Expire();
         if (!NeedsPartners)
             return;
 
         _partners.Choose();
         _heads.Advance();
-        _keepers.HandOver();
+        _ends.Advance();
+        _keepers.HandOverOrphans();
     }
 
     /// <summary>Walks on through the streams, which fetches what the file lacks. Returns true if it could go on at once.</summary>

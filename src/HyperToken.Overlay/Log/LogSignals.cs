@@ -41,6 +41,12 @@ internal sealed record FindDirectory(PeerId Target) : NodeSignal;
 
 internal sealed record DirectoryFound(IReadOnlyList<Contact> Closest) : NodeSignal;
 
+/// <summary>The peer leaves, and has given the log its last broadcast. The answer is <see cref="LogHandedOver"/>.</summary>
+internal sealed record HandOverLog : NodeSignal;
+
+/// <summary>The file has everything, and other nodes have what only this one kept, unless there are none to take it.</summary>
+internal sealed record LogHandedOver : NodeSignal;
+
 internal sealed record LogReported(LogReport Report) : NodeSignal;
 
 /// <summary>Takes a request to the log through the peer, which starts the log if need be and first hands it all earlier broadcasts.</summary>

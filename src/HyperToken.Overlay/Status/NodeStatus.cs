@@ -186,10 +186,14 @@ public sealed record NodeStatus(string Name, string Version, string Role)
         DelayMillis = (ulong)report.Delay.TotalMilliseconds,
         Unconfirmed = (uint)report.Unconfirmed,
         Gaps = (ulong)report.Gaps,
+        MayHaveLostCursor = report.MayHaveLostCursor,
     };
 
     private static SubscriptionReport Read(StatusSubscription told) =>
-        new(Cut(told.Topic), Cut(told.Name), (SubscriptionState)Int(told.State), Long(told.Behind), Span(told.DelayMillis), Int(told.Unconfirmed), Long(told.Gaps));
+        new(Cut(told.Topic), Cut(told.Name), (SubscriptionState)Int(told.State), Long(told.Behind), Span(told.DelayMillis), Int(told.Unconfirmed), Long(told.Gaps))
+        {
+            MayHaveLostCursor = told.MayHaveLostCursor,
+        };
 
     private static string Cut(string name) => name.Length <= MaxNameLength ? name : name[..MaxNameLength];
 

@@ -8,16 +8,30 @@ namespace HyperToken.Overlay.Topics;
 /// Sends this node's messages of selective topics, and keeps them for a while. News of a subscription takes time to get here, more so
 /// across a partition. When it comes, its node gets what was published meanwhile.
 /// </summary>
+/// <remarks>
+/// A log that this node hears of may have been away for long, and all nodes that knew of it may have restarted. So it gets everything that
+/// is kept, and the number of messages that are not. A new subscription skips both by their age.
+/// </remarks>
 internal sealed class Outbox(TopicContext context, IRouterOutput output, SessionTable sessions, Registry registry)
 {
+    /// <summary>The most topics whose dropped messages are counted. Beyond it, the topic that was counted first is forgotten.</summary>
+    public const int MaxCountedTopics = 4096;
+
+    /// <summary>More than the bytes that <see cref="LateBroadcast"/> adds to a payload.</summary>
+    private const int LateBytes = 16;
+
     private readonly Queue<Kept> _kept = [];
+    private readonly Dictionary<string, (ulong Count, Instant LastAt)> _dropped = [];
+    private readonly Queue<string> _countedTopics = [];
     private long _bytes;
+    private long _logsVersion;
 
     public Instant NextDeadline => _kept.TryPeek(out var oldest) ? oldest.At + context.Repair.Window : Instant.Never;
 
     /// <summary>Returns the number of other nodes that it was sent to, and whether the host has to broadcast it too.</summary>
     public (int Nodes, bool NeedsBroadcast) Publish(string topic, ReadOnlyMemory<byte> payload, bool isBroadcastAnyway)
     {
+        CatchUpLogs();
         var item = new SessionItem { Message = UnsafeByteOperations.UnsafeWrap(payload) }.ToByteArray();
         var (nodes, needsBroadcast) = registry.ReceiversOf(topic);
         foreach (var node in nodes)
@@ -31,7 +45,7 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
         return (nodes.Length, needsBroadcast);
     }
 
-    /// <summary>Sends what new registrations of a node have missed.</summary>
+    /// <summary>Sends what new subscribers of a node and its older neighbours have missed.</summary>
     public void CatchUp(TopicNode node, List<(Registration Registration, Instant Since)> added)
     {
         if (added.Count == 0)
@@ -40,7 +54,7 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
         var earliest = added.Min(each => each.Since);
         var ofOneTopic = added.Where(each => each.Registration.Kind is RegistrationKind.Topic)
             .DistinctBy(each => each.Registration.Name).ToDictionary(each => each.Registration.Name, each => each.Since);
-        var others = added.FindAll(each => each.Registration.Kind is RegistrationKind.Pattern || each.Registration.NeedsBroadcast);
+        var others = added.FindAll(each => each.Registration.Kind is RegistrationKind.Pattern or RegistrationKind.OlderPeer);
         foreach (var kept in _kept.SkipWhile(each => each.At < earliest))
         {
             if (ofOneTopic.TryGetValue(kept.Topic, out var since) && since <= kept.At)
@@ -56,10 +70,47 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
         }
     }
 
-    public void Expire()
+    public void Advance()
+    {
+        CatchUpLogs();
+        Expire();
+    }
+
+    private void CatchUpLogs()
+    {
+        if (_logsVersion == registry.LogsVersion)
+            return;
+
+        _logsVersion = registry.LogsVersion;
+        foreach (var (topic, (count, lastAt)) in _dropped.Where(each => each.Value.Count > 0 && registry.IsLogged(each.Key)).ToArray())
+        {
+            _dropped[topic] = default;
+            output.Broadcast(new LateBroadcast(context.Now - lastAt, count).AddTo(new TopicPayload { Topic = topic, IsSelective = true }.ToByteArray()));
+        }
+
+        foreach (var kept in _kept.Where(each => !each.IsBroadcast && registry.IsLogged(each.Topic)))
+            Broadcast(kept);
+    }
+
+    private void Expire()
     {
         while (_kept.Count > context.Repair.MaxMessages || _bytes > context.Repair.MaxBytes || NextDeadline <= context.Now)
-            _bytes -= _kept.Dequeue().Item.Length;
+        {
+            var oldest = _kept.Dequeue();
+            _bytes -= oldest.Item.Length;
+            if (!oldest.IsBroadcast)
+                CountDropped(oldest);
+        }
+    }
+
+    private void CountDropped(Kept kept)
+    {
+        if (!_dropped.TryGetValue(kept.Topic, out var known))
+            _countedTopics.Enqueue(kept.Topic);
+        if (_countedTopics.Count > MaxCountedTopics)
+            _dropped.Remove(_countedTopics.Dequeue());
+
+        _dropped[kept.Topic] = (known.Count + 1, kept.At);
     }
 
     private void Send(Kept kept, TopicNode to)
@@ -79,7 +130,8 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
 
         kept.IsBroadcast = true;
         context.Counters.Broadcast++;
-        output.Broadcast(payload);
+        var hasRoom = payload.Length + LateBytes <= context.Peer.Broadcast.MaxPayloadBytes;
+        output.Broadcast(hasRoom ? new LateBroadcast(context.Now - kept.At, Dropped: 0).AddTo(payload.Span) : payload);
     }
 
     private sealed record Kept(string Topic, byte[] Item, Instant At)

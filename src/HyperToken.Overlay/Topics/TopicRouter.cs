@@ -172,7 +172,7 @@ internal sealed class TopicRouter : ISessionHandler
             return;
 
         _sessions.Advance();
-        _outbox.Expire();
+        _outbox.Advance();
         if (!IsReady)
             IsReady = _joinedAt != Instant.Never && _exchange.IsSynced(1) && (!_expectsOthers || Nodes.Any() || _context.HasCome(_joinedAt + AloneAfter));
         if (!KnowsListeners)
@@ -212,6 +212,7 @@ internal sealed class TopicRouter : ISessionHandler
             _context.Warn(nameof(node.Life), $"Peer {node.Name} has never answered, so it gets no selective topics. If it still runs and is a leaf, set hypertoken.strategy = hybrid.");
 
         Registry.Remove(node);
+        Members.OnGone(node);
         var items = undelivered.Select(item => SessionItem.Parser.ParseFrom(item)).ToArray();
         foreach (var sent in items.Select(item => item.Sent).Where(each => each is { IsForAll: false }))
             SendElsewhere(node, sent);
@@ -258,6 +259,12 @@ internal sealed class TopicRouter : ISessionHandler
                 break;
             case { Result: { } result }:
                 Groups.OnResult(from, result);
+                break;
+            case { Renewal: { } renewal }:
+                Members.OnRenewal(from, renewal);
+                break;
+            case { Revoke: > 0 }:
+                Members.OnRevoked(from, item.Revoke);
                 break;
         }
     }

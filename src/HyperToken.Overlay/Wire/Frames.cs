@@ -46,7 +46,10 @@ internal enum LinkAbilities : ulong
     /// <summary><see cref="SessionFrame"/>. Other peers get selective topics by broadcast.</summary>
     Sessions = 4,
 
-    All = Packs | Log | Sessions,
+    /// <summary>The hand-over of a log that leaves. Other peers are not asked.</summary>
+    HandOver = 8,
+
+    All = Packs | Log | Sessions | HandOver,
 }
 
 /// <summary>A packet between the topics of two peers. Only peers with <see cref="LinkAbilities.Sessions"/> know it.</summary>

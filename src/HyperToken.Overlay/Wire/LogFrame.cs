@@ -11,6 +11,9 @@ internal sealed record LogFrame(LogMessage Message) : Frame
     /// <summary>The most heads or numbers in one frame. They fit into the smallest frame that a peer may allow.</summary>
     public const int MaxItems = 512;
 
+    /// <summary>The most heads, and the most ranges, in one hand-over.</summary>
+    public const int MaxHandOverItems = MaxItems / 2;
+
     /// <summary>The most peers with a file that one frame names.</summary>
     public const int MaxFiles = 8;
 
@@ -27,14 +30,16 @@ internal sealed record LogFrame(LogMessage Message) : Frame
 
     public static bool IsValid(Cursor cursor) =>
         IsValid(cursor.Name) && cursor is { Since: >= 0, Created: >= 0, Saved: >= 0, Version: <= long.MaxValue }
-        && cursor.Streams.All(each => IsPlace(each.Stream, each.Read | each.Skipped | each.Lease))
+        && cursor.Streams.All(each => IsPlace(each.Stream, each.Read | each.Skipped | each.Lease | each.Start | each.ResumeAfter | each.ResumeTo))
         && cursor.Gaps.Count <= MaxGaps && cursor.Gaps.All(gap => gap.Publisher.Length is 0 or PeerId.Size && gap.First <= gap.Last && gap.Last <= long.MaxValue);
 
     private static bool IsValid(LogMessage message) => message switch
     {
         { ListHeads: { } list } => list.Node.Length <= MaxNameLength,
-        { Heads: { } list } => list is { Heads.Count: <= MaxItems, Files.Count: <= MaxFiles }
-            && list.Heads.All(head => IsPlace(head.Stream, head.Last) && head.Publisher.Length is 0 or PeerId.Size),
+        { Heads: { } list } => list is { Heads.Count: <= MaxItems, Files.Count: <= MaxFiles, Running.Length: 0 or StreamId.Size }
+            && list.Heads.All(IsValid),
+        { HandOver: { } offer } => offer is { Heads.Count: <= MaxHandOverItems, Ranges.Count: <= MaxHandOverItems }
+            && offer.Heads.All(IsValid) && offer.Ranges.All(range => IsPlace(range.Stream, range.First | range.Last)),
         { Read: { } read } => IsPlace(read.Stream, read.First | read.Last),
         { Page: { } page } => page.LeftOut <= long.MaxValue && (page.Rest == 0 || page.Entries is [{ Content.IsEmpty: false }]),
         { FindCursor: { } name } => IsValid(name),
@@ -43,6 +48,8 @@ internal sealed record LogFrame(LogMessage Message) : Frame
         { CheckDisk: { } check } => check.Numbers.Count is > 0 and <= MaxItems && IsPlace(check.Stream, check.Numbers.Max()),
         _ => true,
     };
+
+    private static bool IsValid(Head head) => IsPlace(head.Stream, head.Last) && head.Publisher.Length is 0 or PeerId.Size;
 
     private static bool IsValid(CursorName? name) => name is { Node.Length: <= MaxNameLength, Topic.Length: <= MaxNameLength, Name.Length: <= MaxNameLength };
 

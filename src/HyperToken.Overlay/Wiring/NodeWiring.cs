@@ -14,11 +14,11 @@ internal static class NodeWiring
     {
         // The peer reports what it hears, and does what needs its links.
         NeighbourLinked or NeighbourUnlinked or MembersChanged => NodePart.Log | NodePart.Topics,
-        BroadcastsKept or LogFrameArrived or PeerCrashed or MemberVacant or DirectoryFound => NodePart.Log,
+        BroadcastsKept or LogFrameArrived or PeerCrashed or MemberVacant or DirectoryFound or HandOverLog => NodePart.Log,
         BroadcastsHeard or OwnObjectBroadcast or PacketArrived or NeighbourGone or JoiningChanged => NodePart.Topics,
         BroadcastsTaken or BroadcastsRecalled => NodePart.Topics,
         SendLogFrame or SendPacket or Connect or ConnectToMember or FindDirectory or BroadcastObject or RecallBroadcasts => NodePart.Peer,
-        LogInputRead or DiskWaitEnded or LogReported or TopicsReported or LogRequest => NodePart.Peer,
+        LogInputRead or DiskWaitEnded or LogHandedOver or LogReported or TopicsReported or LogRequest => NodePart.Peer,
 
         // A group is a named subscription whose subscriber is the group's dispatcher.
         StartSubscription or StopSubscriptions or SubscriberStopped or DeliverySettled or GapHeard => NodePart.Log,

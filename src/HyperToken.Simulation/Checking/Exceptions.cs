@@ -85,7 +85,7 @@ internal sealed class Exceptions(ServiceHistory history, SubscriptionKind kind)
         return since;
     }
 
-    public Excuse? OfRepetition(List<Run> runs, ProcessHistory earlier, Instant earlierAt, ProcessHistory process, Instant at)
+    public Excuse? OfRepetition(List<Run> runs, ProcessHistory earlier, Instant earlierAt, Instant at)
     {
         if (kind == SubscriptionKind.Named)
         {

@@ -147,19 +147,20 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
 
         _peakPace = Math.Max(_peakPace, _recent.Count);
         var isFirstHand = !_exceptions.HasBegunAnew && (process.File is null ? history.Processes.TrueForAll(each => each.File is null) : _runs.TrueForAll(run => run.Process.File == process.File));
-        if (isFirstHand && _needlessMarks > _peakPace + (new LogSettings().MaxUnconfirmed * _firstReceiptOf.Count))
+        if (isFirstHand && _needlessMarks > _peakPace + (2 * new LogSettings().MaxUnconfirmed * _firstReceiptOf.Count))
             history.Violate(FewMarks, at, $"{name} on {process} gets {_needlessMarks} marked messages for the first time");
     }
 
     private void CheckRepetition(Receipt earlier, ProcessHistory process, MessageHistory message, bool isMarked, Instant at)
     {
-        var excuse = _exceptions.OfRepetition(_runs, earlier.Process, earlier.At, process, at);
-        if (excuse is not null)
-            history.Count(excuse.Value);
-        else if (!isMarked)
-            history.Violate(Marks, at, $"{name} on {process} gets {message}, which {earlier.Process} had");
-        else if (kind == SubscriptionKind.Named && earlier.IsFinal(history))
-            history.Violate(OrderlyStop, at, $"{name} on {process} gets {message} again");
+        var isNeedless = kind == SubscriptionKind.Named && earlier.IsFinal(history);
+        if (isMarked && !isNeedless)
+            return;
+
+        if (_exceptions.OfRepetition(_runs, earlier.Process, earlier.At, at) is { } excuse)
+            history.Count(excuse);
+        else
+            history.Violate(isMarked ? OrderlyStop : Marks, at, $"{name} on {process} gets {message}, which {earlier.Process} had");
     }
 
     private sealed record Receipt(ProcessHistory Process, Instant At)

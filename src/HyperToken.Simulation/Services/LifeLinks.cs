@@ -1,3 +1,4 @@
+using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
@@ -11,6 +12,7 @@ internal sealed class LifeLinks(Service service, NodeLife life)
     private static readonly TimeSpan DialTimeout = TimeSpan.FromSeconds(5);
 
     private readonly List<NodeLife> _open = [];
+    private readonly Dictionary<NodeLife, Instant> _brokenSince = [];
 
     public IReadOnlyList<NodeLife> Open => _open;
 
@@ -45,7 +47,9 @@ internal sealed class LifeLinks(Service service, NodeLife life)
         var (other, encoded) = (service.Lives[to.Id], FrameCodec.Encode(frame));
         if (!other.HasEnded && life.Node.Reaches(other.Node))
             other.DoAfter(life.Node.Latency, () => other.Links.OnFrame(life, encoded));
-        else
+        if (IsWhole(other))
+            _brokenSince.Remove(other);
+        else if (_brokenSince.TryAdd(other, service.Now))
             life.DoAfter(service.LinkTimeout, () => CloseIfBroken(other));
     }
 
@@ -70,6 +74,10 @@ internal sealed class LifeLinks(Service service, NodeLife life)
 
     private void CloseIfBroken(NodeLife other)
     {
+        if (!_brokenSince.TryGetValue(other, out var since) || service.Now - since < service.LinkTimeout)
+            return;
+
+        _brokenSince.Remove(other);
         if (IsWhole(other))
             return;
 

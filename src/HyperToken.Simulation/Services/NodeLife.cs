@@ -141,7 +141,7 @@ internal sealed class NodeLife : IPeerOutput
 
         input();
         Parts.EndTurn();
-        var due = Instant.Max(Clock, Instant.Min(Peer.NextDeadline, Parts.NextDeadline));
+        var due = Instant.Max(Clock, Instant.EarliestOf(Peer.NextDeadline, Parts.NextDeadline, Application.NextDeadline));
         if (due < _armed)
             _service.After((_armed = due) - Clock, () => Do(() => OnTick(due)));
     }

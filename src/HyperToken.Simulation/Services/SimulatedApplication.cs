@@ -16,7 +16,7 @@ internal sealed class SimulatedApplication(Service service, NodeLife life) : ITo
 
     private readonly Dictionary<ulong, Publication> _broadcasts = [];
     private readonly Queue<Publication> _selective = [];
-    private Instant _leaveAt = Instant.Never;
+    private readonly PeerDeparture _departure = new();
 
     /// <summary>Its messages, in the order of their numbers.</summary>
     public List<Publication> Published { get; } = [];
@@ -25,6 +25,8 @@ internal sealed class SimulatedApplication(Service service, NodeLife life) : ITo
 
     /// <summary>The named subscribers and the member of the group. They hear whether their subscription begins anew here.</summary>
     public Dictionary<SubscriptionKey, SubscriberLife> Subscribers { get; } = [];
+
+    public Instant NextDeadline => _departure.NextDeadline;
 
     private SimulatedParts Parts => life.Parts;
 
@@ -77,11 +79,14 @@ internal sealed class SimulatedApplication(Service service, NodeLife life) : ITo
         }
 
         Parts.Topics?.ObjectsWait = _selective.Count > 0;
-        if (_leaveAt != Instant.Never && (life.Clock >= _leaveAt || life.Peer.Peer is { OwnUnacknowledged: 0, Unsent: 0 }))
-        {
-            Parts.Log?.Close();
-            life.End(isOrderly: true);
-        }
+        var peer = life.Peer.Peer;
+        if (_departure.TryBeginHandOver(hasLog: Parts.Log is not null, isAllSent: peer.Unsent == 0, life.Clock))
+            Parts.Signal(new LogRequest(new HandOverLog()));
+        if (!_departure.IsDue(isAllAcknowledged: peer is { OwnUnacknowledged: 0, Unsent: 0 }, life.Clock))
+            return;
+
+        Parts.Log?.Close();
+        life.End(isOrderly: true);
     }
 
     public void Handle(NodeSignal signal)
@@ -102,6 +107,9 @@ internal sealed class SimulatedApplication(Service service, NodeLife life) : ITo
                 break;
             case DiskWaitEnded ended when _broadcasts.TryGetValue(ended.Wait.Number, out var message):
                 (message.IsAccepted, message.Failure) = (ended.Failure is null, ended.Failure);
+                break;
+            case LogHandedOver:
+                _departure.OnHandedOver();
                 break;
             case Warning warning:
                 if (Warnings.Add(warning.Message))
@@ -126,7 +134,7 @@ internal sealed class SimulatedApplication(Service service, NodeLife life) : ITo
     void ITopicOutput.DeliverOwn(HostRef message, ReadOnlySpan<HostRef> receivers) => Deliver((Publication)message.Target!, receivers);
 
     void ITopicOutput.Deliver(TopicMessage message, OpenTask task, HostRef member) =>
-        ((SubscriberLife)member.Target!).Receive(Read(message)!, () => task.MayBeRepeated, new ConfirmTask(task));
+        ((SubscriberLife)member.Target!).Receive(Read(message)!, () => task.MayBeRepeatedAt(life.Clock), new ConfirmTask(task));
 
     void ITopicOutput.ReportGap(SubscriptionKey group, LogGap gap, HostRef member) => ((SubscriberLife)member.Target!).Receive(gap);
 
@@ -171,7 +179,7 @@ internal sealed class SimulatedApplication(Service service, NodeLife life) : ITo
     private bool LeaveTopics()
     {
         var deadline = life.Clock + LeaveWait;
-        var left = () => life.DoAfter((_leaveAt = deadline) - life.Clock, static () => { });
+        var left = () => _departure.Begin(deadline);
         if (Parts.Topics is null)
             left();
         else

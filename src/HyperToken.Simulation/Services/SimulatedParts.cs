@@ -120,9 +120,14 @@ internal sealed class SimulatedParts(Service service, NodeLife life, MessageMemo
             Signal(new BroadcastsHeard(_heard));
 
         _heard = null;
-        life.Application.Continue();
-        while (_forPeer.TryDequeue(out var signal))
-            CarryOut(signal);
+        do
+        {
+            while (_forPeer.TryDequeue(out var signal))
+                CarryOut(signal);
+
+            life.Application.Continue();
+        }
+        while (_forPeer.Count > 0 && !life.HasEnded);
 
         _log?.Gateway.Flush();
     }
@@ -160,7 +165,7 @@ internal sealed class SimulatedParts(Service service, NodeLife life, MessageMemo
             case RecallBroadcasts:
                 Signal(new BroadcastsRecalled(memory.RecentInPacks()));
                 break;
-            case BroadcastObject or DiskWaitEnded:
+            case BroadcastObject or DiskWaitEnded or LogHandedOver:
                 life.Application.Handle(signal);
                 break;
         }

@@ -91,7 +91,7 @@ internal sealed class SubscriberLife(Service service, NodeLife life, SimulatedSu
 
     public void OnCursorSought(SubscriptionOrigin origin)
     {
-        if (origin != SubscriptionOrigin.Cursor)
+        if (origin is SubscriptionOrigin.New or SubscriptionOrigin.NewOrLost)
             checker.OnBegunAnew(life.History, service.Now, hasWarned: origin == SubscriptionOrigin.NewOrLost);
     }
 

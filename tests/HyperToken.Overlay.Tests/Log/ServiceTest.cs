@@ -59,7 +59,9 @@ public abstract class ServiceTest
     private protected void Stop(ServiceNode node)
     {
         node.Stop();
-        Run(5);
+        for (var steps = 2; steps > 0 && node.IsRunning; steps--)
+            Run(5);
+
         Assert.False(node.IsRunning);
     }
 

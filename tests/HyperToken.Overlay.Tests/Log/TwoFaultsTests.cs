@@ -132,11 +132,11 @@ public sealed class TwoFaultsTests : ServiceTest
     }
 
     [Fact]
-    public void A_new_subscription_should_not_warn_if_a_file_would_know_its_cursor()
+    public void A_new_subscription_should_not_warn_if_its_file_would_know_its_cursor()
     {
-        var (withFile, node) = (Member(hasFile: true), Member());
-        Stop(withFile);
-        Start(withFile);
+        var node = Member(hasFile: true);
+        Stop(node);
+        Start(node);
         Subscribe(node);
 
         Assert.False(ReportOf(node).Subscriptions[0].MayHaveLostCursor);

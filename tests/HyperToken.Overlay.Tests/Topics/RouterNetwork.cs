@@ -174,7 +174,7 @@ internal sealed class RouterNode : IRouterOutput, INodeOutput
 
     void IRouterOutput.Deliver(TopicMessage message, Registration to, bool isForAll) => Heard.Add(TextOf(message));
 
-    void IRouterOutput.Deliver(TopicMessage message, OpenTask task) => Tasks.Add((TextOf(message), task.MayBeRepeated, task));
+    void IRouterOutput.Deliver(TopicMessage message, OpenTask task) => Tasks.Add((TextOf(message), task.MayBeRepeatedAt(Context.Now), task));
 
     void INodeOutput.Signal(NodeSignal signal)
     {

@@ -9,7 +9,8 @@ namespace HyperToken.Overlay.Log;
 /// Asks the partners how far each stream has come, and answers that question. So a log learns of messages that no later one reveals:
 /// the last of a publisher, and whole lives that it has missed.
 /// </summary>
-internal sealed class HeadExchange(LogContext context, StreamCatalog catalog, LogPartners partners, LogRequests requests, bool hasFile)
+internal sealed class HeadExchange(
+    LogContext context, StreamCatalog catalog, StreamEnds ends, LogPartners partners, LogRequests requests, bool hasFile)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan MaxRemembered = TimeSpan.FromDays(4000);
@@ -36,14 +37,44 @@ internal sealed class HeadExchange(LogContext context, StreamCatalog catalog, Lo
         var files = partners.Known.Where(peer => peer is { HasFile: true, IsSilent: false } && peer != from && partners.Trusts(peer)).Take(LogFrame.MaxFiles);
         var list = new HeadList
         {
-            Heads = { changed.Select(HeadOf) },
+            Heads = { changed.Select(stream => HeadOf(stream, context)) },
             Version = changed.Length > 0 ? changed[^1].Version : asked.After,
             HasMore = changed.Length == LogFrame.MaxItems,
             HasFile = hasFile,
             Files = { files.Select(peer => ContactCodec.ToRecord(peer.Contact).ToByteString()) },
             HasTwin = partners.Trusts(from) && IsNameTaken(from, asked.Node),
+            Running = hasFile ? ByteString.Empty : ends.Running?.Id.ToBytes() ?? ByteString.Empty,
         };
         requests.Answer(from, request, new LogMessage { Heads = list });
+    }
+
+    public static Head HeadOf(LogStream stream, LogContext context) => new()
+    {
+        Stream = stream.Id.ToBytes(),
+        Publisher = ByteString.CopyFrom(stream.Publisher?.ToByteArray() ?? []),
+        Last = stream.Last,
+        IsSigned = stream.NeedsSignatures,
+        FirstAge = context.AgeOf(stream.FirstAt),
+        LastAge = context.AgeOf(stream.LastAt),
+        RememberFor = (ulong)Math.Max(0, stream.ForgetAt.Micros - context.Now.Micros),
+        End = stream.End == StreamEnd.Watched ? 0 : (uint)stream.End,
+    };
+
+    public void Learn(Head head)
+    {
+        var forgetAt = context.Now + TimeSpan.FromMicroseconds(Math.Min(head.RememberFor, MaxRemembered.TotalMicroseconds));
+        if (catalog.Find(head.Stream.ToStream()) is null && !catalog.Admits(forgetAt))
+        {
+            context.Counters.Dropped += head.RememberFor > 0 ? 1 : 0;
+            return;
+        }
+
+        var stream = head.IsSigned && context.IsMember ? catalog.GetSigned(head.Stream.ToStream()) : catalog.Get(head.Stream.ToStream());
+        stream.Publisher ??= head.Publisher.IsEmpty ? null : new PeerId(head.Publisher.Span);
+        stream.IsSaidToBeSigned |= head.IsSigned;
+        stream.FirstAt = Instant.Min(stream.FirstAt, context.TimeOf(head.FirstAge));
+        catalog.Extend(stream, new DatedNumber(head.Last, context.TimeOf(head.LastAge)), forgetAt);
+        ends.OnHead(stream, head);
     }
 
     private void Ask(LogPeer peer, int pagesLeft)
@@ -69,37 +100,13 @@ internal sealed class HeadExchange(LogContext context, StreamCatalog catalog, Lo
         SetHasFile(from, list.HasFile);
         foreach (var head in list.Heads)
             Learn(head);
+        if (!list.Running.IsEmpty && catalog.Find(list.Running.ToStream()) is { } running)
+            ends.OnRunning(from, running);
+
         foreach (var contact in list.Files.Select(ContactCodec.Read).OfType<Contact>())
             partners.OnReferral(contact);
         if (list.HasTwin)
             WarnOfTwin();
-    }
-
-    private Head HeadOf(LogStream stream) => new()
-    {
-        Stream = stream.Id.ToBytes(),
-        Publisher = ByteString.CopyFrom(stream.Publisher?.ToByteArray() ?? []),
-        Last = stream.Last,
-        IsSigned = stream.NeedsSignatures,
-        FirstAge = context.AgeOf(stream.FirstAt),
-        LastAge = context.AgeOf(stream.LastAt),
-        RememberFor = (ulong)Math.Max(0, stream.ForgetAt.Micros - context.Now.Micros),
-    };
-
-    private void Learn(Head head)
-    {
-        var forgetAt = context.Now + TimeSpan.FromMicroseconds(Math.Min(head.RememberFor, MaxRemembered.TotalMicroseconds));
-        if (catalog.Find(head.Stream.ToStream()) is null && !catalog.Admits(forgetAt))
-        {
-            context.Counters.Dropped += head.RememberFor > 0 ? 1 : 0;
-            return;
-        }
-
-        var stream = head.IsSigned && context.IsMember ? catalog.GetSigned(head.Stream.ToStream()) : catalog.Get(head.Stream.ToStream());
-        stream.Publisher ??= head.Publisher.IsEmpty ? null : new PeerId(head.Publisher.Span);
-        stream.IsSaidToBeSigned |= head.IsSigned;
-        stream.FirstAt = Instant.Min(stream.FirstAt, context.TimeOf(head.FirstAge));
-        catalog.Extend(stream, new DatedNumber(head.Last, context.TimeOf(head.LastAge)), forgetAt);
     }
 
     private void SetHasFile(LogPeer peer, bool value)

@@ -57,20 +57,26 @@ internal sealed class LogPartners(LogContext context)
     /// <summary>Whether a peer is a new partner that is about to list its streams.</summary>
     public bool AwaitsHeadsOf(PeerId id) => Find(id) is { IsSurveyed: false, IsSilent: false } peer && All.Contains(peer);
 
+    /// <summary>Whether another process has taken a member's address.</summary>
+    public bool HasSuccessor(LogPeer peer) => peer.Node is not null && Known.LastOrDefault(each => each.IsLinked && each.Node == peer.Node) is { } last && last != peer;
+
+    /// <summary>Whether a peer is the present process of a member of the cluster.</summary>
+    public bool IsMember(LogPeer peer) => _members?.Any(member => member.Node == peer.Node) == true && !HasSuccessor(peer);
+
     /// <summary>Whether this log may ask a peer, and believe it.</summary>
     public bool Trusts(LogPeer peer) => peer.KnowsLog && (!context.IsMember || !peer.IsLinked || peer.Node is not null);
 
     /// <param name="contact">The other side.</param>
     /// <param name="node">Its address in the cluster if the link proves that it is a member, otherwise null.</param>
-    /// <param name="knowsLog">Whether it accepts log frames.</param>
-    public void OnLinkOpened(Contact contact, string? node, bool knowsLog)
+    /// <param name="abilities">The frames that it accepts.</param>
+    public void OnLinkOpened(Contact contact, string? node, LinkAbilities abilities)
     {
         // A lookup without any link has found nobody.
         if (!Known.Any(each => each.IsLinked))
             (_directory, _lookUpAt) = (null, Instant.Zero);
 
         var peer = Get(contact);
-        (peer.Contact, peer.Node, peer.KnowsLog, peer.IsLinked, peer.SilentSince) = (contact, node, knowsLog, true, Instant.Never);
+        (peer.Contact, peer.Node, peer.Abilities, peer.IsLinked, peer.SilentSince) = (contact, node, abilities, true, Instant.Never);
         (peer.IsSurveyed, peer.SurveyAt, IsStale) = (false, Instant.Zero, true);
     }
 
@@ -188,7 +194,14 @@ internal sealed class LogPeer(Contact contact)
     public bool IsLinked { get; set; }
 
     /// <summary>Assumed until a link shows otherwise.</summary>
-    public bool KnowsLog { get; set; } = true;
+    public LinkAbilities Abilities { get; set; } = LinkAbilities.Log;
+
+    public bool KnowsLog => Abilities.HasFlag(LinkAbilities.Log);
+
+    public bool TakesHandOvers => Abilities.HasFlag(LinkAbilities.HandOver);
+
+    /// <summary>The cursors that it was sent in a hand-over and has not acknowledged.</summary>
+    public int CursorsInFlight { get; set; }
 
     public bool HasFile { get; set; }
 

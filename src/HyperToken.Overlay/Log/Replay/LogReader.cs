@@ -17,6 +17,8 @@ internal sealed class LogReader(
     private readonly HashSet<Track> _behind = [];
     private Instant _stuckSince = Instant.Never;
 
+    public ReaderStart Start { get; private set; } = start;
+
     public IReadOnlyCollection<Track> Tracks => _tracks.Values;
 
     public bool IsBehind => _behind.Count > 0;
@@ -37,13 +39,38 @@ internal sealed class LogReader(
     public void OnBroadcast(LogStream stream, LogEntry entry)
     {
         var track = Follow(stream);
-        if (entry.Last > track.Position.Read && entry.First <= track.Position.Skipped && entry.At >= start.Since)
-            track.Seek(track.Position with { Skipped = 0 });
+        var since = Start == default && entry.First <= track.Start ? context.StartedAt : Start.Since;
+        if (entry.Last <= track.Position.Read || entry.First > track.Position.Skipped || entry.At < since)
+            return;
+
+        // A reader with a start in time finds its place again. Any other has only the position at which it began.
+        track.Start = Start != default && track.Position.Read == 0 ? 0 : Math.Min(track.Start, entry.First - 1);
+        track.Seek(track.Position with { Skipped = track.Start });
+    }
+
+    /// <summary>Makes the reader want all messages of streams that it does not know yet.</summary>
+    public void ForgetStart() => Start = default;
+
+    /// <summary>Turns the start into a position in each stream, also while nobody reads. Returns false if that takes an answer of another log.</summary>
+    public bool Place()
+    {
+        var open = Start == default ? 0 : _behind.Count(track => track.Position.Read == 0 && NextOf(track) is null && track.IsBehind && !track.WasSought);
+        return open == 0 || Start.Since == Instant.Zero;
+    }
+
+    /// <summary>Reports a gap at the end of each stream that the reader has followed, and whose publisher has ended unheard.</summary>
+    public void ReportLostEnds()
+    {
+        foreach (var track in Tracks.Where(each => each is { AwaitsEnd: true, IsBehind: false, Stream.End: StreamEnd.Lost }))
+        {
+            track.AwaitsEnd = false;
+            onGap(new LogGap(track.Stream.Publisher, First: 0, Last: 0));
+        }
     }
 
     public void OnForgotten(LogStream stream)
     {
-        if (_tracks.Remove(stream, out var track) && _behind.Remove(track) && track.IsBehind && stream.LastAt >= start.Since)
+        if (_tracks.Remove(stream, out var track) && _behind.Remove(track) && track.IsBehind && stream.LastAt >= Start.Since)
             Skip(track, stream.Last);
     }
 
@@ -68,7 +95,9 @@ internal sealed class LogReader(
     /// <summary>Passes over the messages up to a number, and reports them.</summary>
     public void Skip(Track track, ulong last)
     {
-        if (last != track.LastGapEnd && !(IsHistory(track) && start.Since == Instant.Zero))
+        if (IsHistory(track) && Start.Since == Instant.Zero)
+            track.Start = last;
+        else if (last != track.LastGapEnd)
             onGap(new LogGap(track.Stream.Publisher, track.Next, last));
 
         track.LastGapEnd = last;
@@ -98,7 +127,7 @@ internal sealed class LogReader(
 
     private LogEntry? NextOf(Track track)
     {
-        while (track.IsBehind)
+        for (track.TryResume(); track.IsBehind; track.TryResume())
         {
             var entry = ReadAhead(track);
             if (entry?.First <= track.Next)
@@ -107,7 +136,7 @@ internal sealed class LogReader(
                 return entry;
             }
 
-            if (track.IsBehind && !TryPass(track, last: entry?.First - 1 ?? track.Stream.Last))
+            if (track.IsBehind && !TryPass(track, last: Math.Min(entry?.First - 1 ?? track.Stream.Last, track.Resume?.After ?? ulong.MaxValue)))
                 break;
         }
 
@@ -121,8 +150,8 @@ internal sealed class LogReader(
         if ((track.Ahead.TryPeek(out var entry) && entry.First <= track.Next) || track.Searched == (track.Next, stream.Additions, stream.Version))
             return entry;
 
-        if (track.Position.Read == 0)
-            track.Position = new Position(Read: 0, Math.Max(track.Position.Skipped, local.LastBefore(stream, start.Since).Number));
+        if (track.Position.Read == 0 && local.LastBefore(stream, Start.Since).Number is var older && older >= track.Next)
+            track.BeginAfter(older);
 
         track.Searched = (track.Next, stream.Additions, stream.Version);
         track.Ahead.Clear();
@@ -146,7 +175,7 @@ internal sealed class LogReader(
         hole.Last = Math.Min(hole.Last, last);
         if (hole.TooOld > 0)
         {
-            track.Seek(track.Position with { Skipped = Math.Min(hole.TooOld, last) });
+            track.BeginAfter(Math.Min(hole.TooOld, last));
             return true;
         }
 
@@ -155,7 +184,7 @@ internal sealed class LogReader(
 
         if (PrecedesStart(hole))
         {
-            track.Seek(track.Position with { Skipped = hole.Last });
+            track.BeginAfter(hole.Last);
             return true;
         }
 
@@ -170,7 +199,7 @@ internal sealed class LogReader(
             track.Known = track.Known with { At = context.Now };
 
         // The file is searched again too, because a read may have failed.
-        track.Searched = default;
+        (track.Searched, track.WasSought) = (default, true);
         context.WakeAt(OpenHole(track).AskAt = context.Now + AskAgainAfter);
         return false;
     }
@@ -181,7 +210,7 @@ internal sealed class LogReader(
         if (track.Next > track.Known.Number)
             track.Known = new DatedNumber(track.Stream.Last, track.Stream.GrewAt);
 
-        return track.Hole = new Hole(track.Stream, track.Next, track.Position.Read == 0 ? start.Since : Instant.Zero, track.Known.At) { AskAt = track.Known.At + Grace };
+        return track.Hole = new Hole(track.Stream, track.Next, track.Position.Read == 0 ? Start.Since : Instant.Zero, track.Known.At) { AskAt = track.Known.At + Grace };
     }
 
     /// <summary>
@@ -189,7 +218,7 @@ internal sealed class LogReader(
     /// those that were published since the reader began.
     /// </summary>
     private bool PrecedesStart(Hole hole) =>
-        hole.First == 1 && start.Since >= context.StartedAt && partners.IsOnlyLog && context.Now - hole.KnownSince >= LogRequests.Timeout;
+        hole.First == 1 && Start.Since >= context.StartedAt && partners.IsOnlyLog && context.Now - hole.KnownSince >= LogRequests.Timeout;
 
     /// <summary>Decides about a hole that no peer could fill. One that has the messages may be restarting, or this peer may be cut off.</summary>
     private bool IsGap(Track track, Hole hole)
@@ -210,60 +239,11 @@ internal sealed class LogReader(
     /// first hole of a young reader is history: any other may hold messages from after the reader's creation.
     /// </summary>
     private bool IsHistory(Track track) =>
-        track.Position.Read == 0 && start.Since < start.CreatedAt && track.Stream.FirstAt < start.CreatedAt
-        && (track.Stream.LastAt < start.CreatedAt || (track.Next == 1 && context.Now - start.CreatedAt < context.Peer.Broadcast.Repair.Window));
+        track.Position.Read == 0 && Start.Since < Start.CreatedAt && track.Stream.FirstAt < Start.CreatedAt
+        && (track.Stream.LastAt < Start.CreatedAt || (track.Next == 1 && context.Now - Start.CreatedAt < context.Peer.Broadcast.Repair.Window));
 }
 
-/// <summary>Where a reader begins in streams that it has not read yet.</summary>
+/// <summary>Where a new reader begins in streams that it has not read yet. One that goes on from a cursor has the default.</summary>
 /// <param name="Since">It wants no earlier messages. With zero it wants all that is kept.</param>
-/// <param name="CreatedAt">The time at which its first life began.</param>
+/// <param name="CreatedAt">The time at which it was asked for.</param>
 internal readonly record struct ReaderStart(Instant Since, Instant CreatedAt);
-
-/// <summary>A place in a stream.</summary>
-/// <param name="Read">The last message that was read.</param>
-/// <param name="Skipped">The last message that was passed over. Unlike the other number, no signature proves this one.</param>
-internal readonly record struct Position(ulong Read, ulong Skipped)
-{
-    public ulong Next => Math.Max(Read, Skipped) + 1;
-}
-
-/// <summary>One reader's progress in one stream.</summary>
-internal sealed class Track(LogStream stream)
-{
-    public LogStream Stream => stream;
-
-    public Position Position { get; set; }
-
-    public ulong Next => Position.Next;
-
-    public bool IsBehind => Next <= stream.Last;
-
-    /// <summary>The time of the entry at which the reader stands, or of the one before a hole.</summary>
-    public Instant NextAt { get; set; }
-
-    public Queue<LogEntry> Ahead { get; } = [];
-
-    /// <summary>The state in which the local log was last searched. Another search would find the same.</summary>
-    public (ulong Next, long Additions, ulong Version) Searched { get; set; }
-
-    public Hole? Hole { get; set; }
-
-    /// <summary>A head of the stream, and when the log learned of it.</summary>
-    public DatedNumber Known { get; set; }
-
-    public ulong LastGapEnd { get; set; }
-
-    /// <summary>Moves on, and lets go of the entries that are read.</summary>
-    public void MarkRead(ulong number)
-    {
-        Position = new Position(number, Skipped: 0);
-        while (Ahead.TryPeek(out var entry) && entry.Last <= number)
-            Ahead.Dequeue();
-    }
-
-    public void Seek(Position position)
-    {
-        (Position, Hole, Searched) = (position, null, default);
-        Ahead.Clear();
-    }
-}

@@ -31,6 +31,13 @@ internal sealed class PageFetcher(LogContext context, LocalLog local, LogPartner
         return true;
     }
 
+    /// <summary>Asks a certain peer, unless that or the stream is busy with another page.</summary>
+    public void FillFrom(LogPeer peer, Hole hole)
+    {
+        if (!_reading.ContainsKey(peer) && !_reading.ContainsValue(hole.Stream))
+            Ask(peer, hole, begun: null);
+    }
+
     private IEnumerable<LogPeer> SourcesOf(LogStream stream) =>
         stream.Publisher is { } id && partners.Find(id) is { IsLinked: true } publisher && partners.Trusts(publisher) ? partners.All.Append(publisher) : partners.All;
 

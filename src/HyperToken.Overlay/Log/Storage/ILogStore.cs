@@ -62,8 +62,14 @@ internal sealed record StreamHead(
 internal enum StreamEnd
 {
     Unknown = 0,
+
+    /// <summary>Its publisher has no file, and was running when this log last heard of it.</summary>
     Watched = 1,
+
+    /// <summary>Its publisher is gone, and may have published more than any log knows.</summary>
     Lost = 2,
+
+    /// <summary>Its publisher has left in order, or has crashed in sight of a log.</summary>
     Complete = 3,
 }
 

@@ -1,14 +1,8 @@
 namespace HyperToken.Overlay.Log;
 
-/// <summary>
-/// The entries that this peer has: the latest in memory, and all in the file if there is one. The memory has the limits of repair, with
-/// which it shares the bytes of broadcasts.
-/// </summary>
-internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogFile? file)
+/// <summary>The entries that this peer has: the latest in memory, and all in the file if there is one.</summary>
+internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogMemory memory, LogFile? file)
 {
-    private readonly Queue<(LogStream Stream, LogEntry Entry, Instant AddedAt)> _memory = [];
-    private long _bytes;
-
     public bool HasFile => file is not null;
 
     /// <summary>Adds an entry, and returns its stream.</summary>
@@ -18,12 +12,10 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogFil
         stream.IsSigned ??= entry.IsSigned;
         if (stream.Additions == 0 && entry.Envelopes().First().TryOpenAll(out var messages))
             (stream.Publisher, stream.IsOwn) = (messages[0].Origin, stream.IsOwn || messages[0].Origin == context.Self.Id);
-        if (!stream.InMemory.TryAdd(entry))
+        if (!memory.TryAdd(stream, entry))
             return stream;
 
         stream.Additions++;
-        _memory.Enqueue((stream, entry, context.Now));
-        _bytes += entry.Bytes.Length;
         catalog.Extend(stream, new DatedNumber(entry.Last, entry.At), entry.At + context.Settings.RememberFor);
         file?.Append(stream, entry);
         return stream;
@@ -57,20 +49,6 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogFil
 
         var known = DatedNumber.Max(stream.InMemory.LastBefore(time), stream.Evicted.At < time ? stream.Evicted : default);
         return DatedNumber.Max(known, file?.LastBefore(stream, time) ?? default);
-    }
-
-    /// <summary>Brings the memory within its limits. Call it after the readers have had their turn.</summary>
-    public void Evict()
-    {
-        var limits = context.Peer.Broadcast.Repair;
-        while (_memory.TryPeek(out var oldest)
-            && (context.Now - oldest.AddedAt >= limits.Window || _memory.Count > limits.MaxMessages || (_bytes > limits.MaxBytes && _memory.Count > 1)))
-        {
-            var (stream, entry, _) = _memory.Dequeue();
-            _bytes -= entry.Bytes.Length;
-            stream.InMemory.Remove(entry);
-            stream.Evicted = DatedNumber.Max(stream.Evicted, new DatedNumber(entry.Last, entry.At));
-        }
     }
 
     /// <summary>Returns this node's entries that repair would still offer if the process had not ended, as many as it keeps.</summary>

@@ -19,6 +19,7 @@ internal sealed class LogFile
     private readonly HashSet<StreamId> _stored = [];
     private readonly List<StreamId> _forgotten = [];
     private readonly Dictionary<SubscriptionKey, byte[]> _cursors = [];
+    private readonly Dictionary<MemberCursorKey, byte[]> _memberCursors = [];
     private List<Action<IOException?>> _waiting = [];
     private long _bytes;
     private Instant _writeAt;
@@ -30,7 +31,7 @@ internal sealed class LogFile
         foreach (var head in store.ReadHeads())
         {
             _stored.Add(head.Stream);
-            catalog.Restore(head);
+            catalog.Restore(Redate(head));
         }
 
         catalog.Changed += Save;
@@ -39,12 +40,16 @@ internal sealed class LogFile
 
     public long Bytes => _store.Bytes;
 
+    /// <inheritdoc cref="ILogStore.KnowsAllCursors"/>
+    public bool KnowsAllCursors => _store.KnowsAllCursors;
+
     /// <summary>Why the last write failed, or null if it did not.</summary>
     public IOException? Failure { get; private set; }
 
     public Instant NextDeadline => _waiting.Count > 0 ? Instant.Zero : _writeAt;
 
-    public IReadOnlyList<LogEntry> Read(LogStream stream, ulong from, int bytes) => Try(() => _store.Read(stream.Id, from, bytes)) ?? [];
+    public IReadOnlyList<LogEntry> Read(LogStream stream, ulong from, int bytes) =>
+        [.. (Try(() => _store.Read(stream.Id, from, bytes)) ?? []).Select(entry => entry.At > _context.Now ? entry with { At = _context.StartedAt } : entry)];
 
     public DatedNumber LastBefore(LogStream stream, Instant time) => Try(() => _store.LastBefore(stream.Id, time));
 
@@ -52,6 +57,13 @@ internal sealed class LogFile
     public bool TryReadCursor(SubscriptionKey key, out byte[]? cursor)
     {
         (var isRead, cursor) = Try(() => (true, _store.ReadCursor(key)));
+        return isRead;
+    }
+
+    /// <inheritdoc cref="TryReadCursor(SubscriptionKey, out byte[])"/>
+    public bool TryReadCursor(MemberCursorKey key, out byte[]? cursor)
+    {
+        (var isRead, cursor) = Try(() => (true, _store.ReadMemberCursor(key)));
         return isRead;
     }
 
@@ -77,6 +89,16 @@ internal sealed class LogFile
 
     public void Save(SubscriptionKey key, byte[] cursor) => _cursors[key] = cursor;
 
+    public void Save(MemberCursorKey key, byte[] cursor)
+    {
+        if (_memberCursors.Count < KeptCursors.MaxCursors || _memberCursors.ContainsKey(key))
+            _memberCursors[key] = cursor;
+        else
+            _context.Counters.Dropped++;
+
+        WriteSoon();
+    }
+
     /// <summary>Reports when all changes so far are on disk, or why they are not.</summary>
     public void AfterCommit(Action<IOException?> report)
     {
@@ -100,7 +122,8 @@ internal sealed class LogFile
     {
         try
         {
-            _store.Write(new LogBatch(_entries, [.. _heads.Select(stream => stream.ToHead())], _forgotten, _cursors), _context.Now);
+            StreamHead[] heads = [.. _heads.Select(stream => stream.ToHead())];
+            _store.Write(new LogBatch(_entries, heads, _forgotten, _cursors) { MemberCursors = _memberCursors }, _context.Now);
         }
         catch (IOException failure)
         {
@@ -115,6 +138,22 @@ internal sealed class LogFile
         _heads.Clear();
         _forgotten.Clear();
         _cursors.Clear();
+        _memberCursors.Clear();
+    }
+
+    /// <summary>
+    /// The clock may have been set since an earlier process wrote a head. No time lies in the future, and a stream is not forgotten while
+    /// the store keeps its messages.
+    /// </summary>
+    private StreamHead Redate(StreamHead head)
+    {
+        var keptUntil = _context.Now + _context.Settings.KeepFor;
+        return head with
+        {
+            FirstAt = Instant.Min(head.FirstAt, _context.StartedAt),
+            LastAt = Instant.Min(head.LastAt, _context.StartedAt),
+            ForgetAt = head.ForgetAt < keptUntil && _store.Read(head.Stream, from: 0, bytes: 1).Count > 0 ? keptUntil : head.ForgetAt,
+        };
     }
 
     private void Forget(LogStream stream)

@@ -72,12 +72,26 @@ internal sealed class StreamCatalog(LogContext context)
     {
         stream.FirstAt = Instant.Min(stream.FirstAt, message.At);
         if (message.Number > stream.Last)
+        {
             (stream.Last, stream.LastAt, stream.GrewAt) = (message.Number, message.At, context.Now);
+            stream.End = stream.End is StreamEnd.Watched or StreamEnd.Lost ? StreamEnd.Watched : StreamEnd.Unknown;
+        }
         else if (forgetAt - stream.ForgetAt < TimeSpan.FromHours(1))
+        {
             return;
+        }
 
         stream.ForgetAt = Instant.Max(stream.ForgetAt, forgetAt);
         stream.Version = ++_version;
+        Changed?.Invoke(stream);
+    }
+
+    public void SetEnd(LogStream stream, StreamEnd end)
+    {
+        if (stream.End == end)
+            return;
+
+        (stream.End, stream.Version) = (end, ++_version);
         Changed?.Invoke(stream);
     }
 
@@ -86,6 +100,7 @@ internal sealed class StreamCatalog(LogContext context)
         var stream = head.IsSigned ? GetSigned(head.Stream) : Get(head.Stream);
         (stream.Publisher, stream.FirstAt, stream.Filled, stream.IsOwn) = (head.Publisher, head.FirstAt, head.Filled, head.IsOwn);
         Extend(stream, new DatedNumber(head.Last, head.LastAt), head.ForgetAt);
+        stream.End = head.End;
     }
 
     public void Expire()
@@ -124,6 +139,9 @@ internal sealed class LogStream(StreamId id)
     /// <summary>The highest number that this log has seen, or that another one has named.</summary>
     public ulong Last { get; set; }
 
+    /// <summary>It holds only for the present <see cref="Last"/>.</summary>
+    public StreamEnd End { get; set; }
+
     /// <summary>The time of the earliest known message.</summary>
     public Instant FirstAt { get; set; } = Instant.Never;
 
@@ -159,7 +177,7 @@ internal sealed class LogStream(StreamId id)
     /// <summary>Counts the messages that arrive as broadcasts.</summary>
     public RecentCount Arrivals { get; } = new();
 
-    public StreamHead ToHead() => new(Id, Publisher, Last, FirstAt, LastAt, ForgetAt, Filled, IsOwn, IsSigned == true);
+    public StreamHead ToHead() => new(Id, Publisher, Last, FirstAt, LastAt, ForgetAt, Filled, IsOwn, IsSigned == true) { End = End };
 }
 
 /// <summary>Counts events in this second and the one before.</summary>

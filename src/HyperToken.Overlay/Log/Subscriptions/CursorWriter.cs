@@ -6,26 +6,13 @@ namespace HyperToken.Overlay.Log;
 /// Saves one subscription's cursor. Beside each position stands a lease: the subscription delivers no further until it has saved a
 /// longer one. After a crash, the messages between position and lease are therefore the only ones that may come twice.
 /// </summary>
-internal sealed class CursorWriter(LogContext context, CursorKeepers keepers, Cursor found, LogReader reader, DeliveryWindow window, OpenGaps gaps)
+internal sealed class CursorWriter(LogContext context, CursorKeepers keepers, CursorLineage lineage, LogReader reader, DeliveryWindow window, OpenGaps gaps)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Room for the saves of an earlier life beyond the one that was found, in case the clock was set back.</summary>
-    private const ulong VersionsPerLife = 1UL << 16;
-
-    private Dictionary<Track, Lease> _leases = [];
-
-    // It begins at the time, so that this life also wins over one whose cursor it has not found.
-    private ulong _version = Math.Max(found.Version + VersionsPerLife, (ulong)context.Now.Micros);
-    private (Cursor Cursor, LogPeer[] Keepers)? _saved;
+    private (Cursor Cursor, LogPeer[] Keepers, Instant At)? _saved;
     private Cursor? _saving;
     private Instant _saveAt;
-
-    /// <summary>
-    /// The time up to which a group marks all messages. A dispatcher that did not stop in order may have been cut off, and may have
-    /// saved longer leases on its own side.
-    /// </summary>
-    public Instant MarkUntil { get; } = new(Math.Min(found.MarkUntil, context.Now.Micros));
 
     public bool IsSaving => _saving is not null;
 
@@ -39,8 +26,6 @@ internal sealed class CursorWriter(LogContext context, CursorKeepers keepers, Cu
 
     public Instant NextDeadline => IsSaving ? Instant.Never : _saveAt;
 
-    public Lease LeaseOf(Track track) => _leases.GetValueOrDefault(track) ?? (_leases[track] = new Lease());
-
     /// <summary>Has the next save begin without the usual pause.</summary>
     public void Hurry()
     {
@@ -51,6 +36,9 @@ internal sealed class CursorWriter(LogContext context, CursorKeepers keepers, Cu
     /// <summary>Has the next save begin at once, even if the last one has failed or still waits for a keeper.</summary>
     public void Overtake() => (_saved, _saving, HasFailed, _saveAt) = (IsSaving ? null : _saved, null, false, Instant.Zero);
 
+    /// <summary>Has the next save happen even if it says the same, because a keeper has refused the last one.</summary>
+    public void Repeat() => _saved = null;
+
     /// <param name="wantsMore">Whether the subscription goes on delivering. Otherwise it gives back the unused part of its leases.</param>
     public void Advance(bool wantsMore)
     {
@@ -58,47 +46,55 @@ internal sealed class CursorWriter(LogContext context, CursorKeepers keepers, Cu
             return;
 
         _saveAt = context.Now + Interval;
-        _leases = reader.Tracks.ToDictionary(track => track, LeaseOf);
-        var cursor = new Cursor { Name = found.Name, Version = ++_version, Since = found.Since, Created = found.Created, Saved = context.Now.Micros };
-        if (found.Name.IsGroup)
-        {
-            // After a partition with two dispatchers, the one that goes on has to win.
-            cursor.Version = _version = Math.Max(_version, (ulong)context.Now.Micros);
-            cursor.MarkUntil = wantsMore ? long.MaxValue : MarkUntil.Micros;
-        }
-
-        var confirmed = window.ConfirmedPositions();
-        foreach (var (track, lease) in _leases)
+        var cursor = lineage.NextVersion(isRunning: wantsMore);
+        var unconfirmed = window.Unconfirmed.ToLookup(delivery => delivery.Track, delivery => delivery.Before);
+        foreach (var track in reader.Tracks)
         {
             // A shorter lease holds from now on, and a longer one only when it is saved.
-            lease.Asked = Math.Max(lease.Used, wantsMore ? Forecast(track, lease) : 0);
+            var lease = track.Lease;
+            lease.Asked = Math.Max(lease.Used, wantsMore ? Forecast(track) : 0);
             lease.Granted = Math.Min(lease.Granted, lease.Asked);
-            var (read, skipped) = confirmed.GetValueOrDefault(track, track.Position);
-            cursor.Streams.Add(new CursorStream
-            {
-                Stream = track.Stream.Id.ToBytes(),
-                Read = read,
-                Skipped = skipped,
-                Lease = lease.Asked,
-                IsSigned = track.Stream.IsSigned == true,
-            });
+            cursor.Streams.Add(Describe(track, unconfirmed[track]));
         }
 
         cursor.Gaps.Add(gaps.All.Select(gap => gap.ToSaved()));
-        LogPeer[] current = [.. keepers.CurrentOf(found.Name)];
-        if (_saved is { } saved && SaysTheSame(saved.Cursor, cursor) && saved.Keepers.SequenceEqual(current))
+        LogPeer[] current = [.. keepers.CurrentOf(cursor.Name)];
+        if (_saved is { } saved && SaysTheSame(saved.Cursor, cursor) && saved.Keepers.SequenceEqual(current) && !IsReminderDue(saved.At, wantsMore))
             return;
 
         _saving = cursor;
         keepers.Save(cursor, isSaved => OnSaved(cursor, current, isSaved));
     }
 
-    private static bool SaysTheSame(Cursor one, Cursor other) => one.Streams.Equals(other.Streams) && one.Gaps.Equals(other.Gaps) && one.MarkUntil == other.MarkUntil;
+    private static CursorStream Describe(Track track, IEnumerable<Position> unconfirmed)
+    {
+        var (read, skipped) = unconfirmed.Append(track.Position).MinBy(position => position.Next);
+        var (from, to) = track.Resume ?? default;
+        return new CursorStream
+        {
+            Stream = track.Stream.Id.ToBytes(),
+            Read = read,
+            Skipped = skipped,
+            Lease = track.Lease.Asked,
+            IsSigned = track.Stream.IsSigned == true,
+            Start = track.Start,
+            ResumeAfter = from,
+            ResumeTo = unconfirmed.Where(position => position.Next > from).Append(to).Min(position => position.Next) - 1,
+            AwaitsEnd = track.AwaitsEnd,
+        };
+    }
+
+    private static bool SaysTheSame(Cursor one, Cursor other) =>
+        one.Streams.Equals(other.Streams) && one.Gaps.Equals(other.Gaps) && (one.MarkUntil, one.IsRunning) == (other.MarkUntil, other.IsRunning);
+
+    /// <summary>Keepers hold a backlog only for a cursor that they have got lately.</summary>
+    private bool IsReminderDue(Instant savedAt, bool wantsMore) =>
+        wantsMore && context.Now - savedAt > context.Peer.Broadcast.Repair.Window / 4 && (reader.IsBehind || window.Unconfirmed.Any());
 
     /// <summary>Returns how far the subscription may come in one or two seconds, at its own pace and at the publisher's.</summary>
-    private ulong Forecast(Track track, Lease lease)
+    private ulong Forecast(Track track)
     {
-        var byReader = track.Next - 1 + Math.Max(lease.Progress.At(context.Now), (ulong)context.Settings.MaxUnconfirmed);
+        var byReader = track.Next - 1 + Math.Max(track.Lease.Progress.At(context.Now), (ulong)context.Settings.MaxUnconfirmed);
         var byPublisher = track.Stream.Last + track.Stream.Arrivals.At(context.Now);
         return Math.Min(Math.Min(byReader, byPublisher), long.MaxValue);
     }
@@ -108,14 +104,14 @@ internal sealed class CursorWriter(LogContext context, CursorKeepers keepers, Cu
         if (!ReferenceEquals(cursor, _saving))
             return;
 
-        _saved = isSaved ? (cursor, Array.FindAll(asked, keeper => !keeper.IsSilent)) : null;
+        _saved = isSaved ? (cursor, Array.FindAll(asked, keeper => !keeper.IsSilent), context.Now) : null;
         (_saving, HasFailed) = (null, !isSaved);
         if (HasFailed)
             return;
 
         HasBegun = true;
-        foreach (var lease in _leases.Values)
-            lease.Granted = lease.Asked;
+        foreach (var track in reader.Tracks)
+            track.Lease.Granted = track.Lease.Asked;
     }
 }
 
@@ -123,7 +119,7 @@ internal sealed class CursorWriter(LogContext context, CursorKeepers keepers, Cu
 internal sealed class Lease
 {
     /// <summary>The last message that this life or an earlier one may have delivered.</summary>
-    public ulong Used { get; set; }
+    public ulong Used { get; private set; }
 
     public ulong Granted { get; set; }
 
@@ -132,4 +128,6 @@ internal sealed class Lease
 
     /// <summary>Counts the messages that the subscription has passed.</summary>
     public RecentCount Progress { get; } = new();
+
+    public void Use(ulong number) => Used = Math.Max(Used, number);
 }

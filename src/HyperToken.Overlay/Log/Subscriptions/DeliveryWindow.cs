@@ -63,10 +63,6 @@ internal sealed class DeliveryWindow(LogContext context)
         (_movedAt, _timeouts) = (context.Now, _timeouts + 1);
         return true;
     }
-
-    /// <summary>Returns the position before the first unconfirmed message of each stream that has one.</summary>
-    public Dictionary<Track, Position> ConfirmedPositions() =>
-        Unconfirmed.DistinctBy(delivery => delivery.Track).ToDictionary(delivery => delivery.Track, delivery => delivery.Before);
 }
 
 /// <summary>A message that a subscriber has to confirm.</summary>

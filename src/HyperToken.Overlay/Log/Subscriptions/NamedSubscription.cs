@@ -1,12 +1,12 @@
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Log;
 
 /// <summary>Finds its cursor, and from there hands a subscriber the messages that it wants, a bounded number at a time.</summary>
-internal sealed class NamedSubscription(
-    LogContext context, SubscriptionKey key, ReaderStart start, StreamCatalog catalog, CursorKeepers keepers, LogReaders readers)
+internal sealed class NamedSubscription
 {
     /// <summary>The longest time that an orderly stop takes. It fits into a phase of Akka.NET's shutdown.</summary>
     public static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(4.5);
@@ -14,186 +14,184 @@ internal sealed class NamedSubscription(
     /// <summary>The part of it in which the subscriber may still confirm.</summary>
     public static readonly TimeSpan DrainLimit = TimeSpan.FromSeconds(3);
 
-    private readonly CursorSearch _search =
-        new(new CursorName { Node = key.IsGroup ? "" : context.Settings.NodeName, Topic = key.Topic, Name = key.Name, IsGroup = key.IsGroup });
-    private readonly DeliveryWindow _window = new(context);
-    private readonly MessageFilter _filter = new(key.Topic);
-    private StartSubscription? _subscriber;
-    private CursorWriter? _cursor;
+    private readonly LogContext _context;
+    private readonly ReaderStart _start;
+    private readonly StreamCatalog _catalog;
+    private readonly CursorKeepers _keepers;
+    private readonly LogReaders _readers;
+    private readonly CursorSearch _search;
+    private readonly DeliveryWindow _window;
+    private readonly SubscriberChannel _subscriber;
+    private readonly MessageFilter _filter;
+
+    /// <summary>Null until the search has heard enough.</summary>
+    private Running? _running;
     private (LogEntry Entry, EnvelopeBody[]? Messages)? _opened;
+    private Instant _placeBy;
     private Instant _stoppedAt = Instant.Never;
     private bool _isAnnounced;
-    private bool _wasAnnounced;
     private bool _isDrained;
     private bool _hasMore;
-    private long _gaps;
 
-    public SubscriptionKey Key => key;
+    public NamedSubscription(LogContext context, SubscriptionKey key, ReaderStart start, StreamCatalog catalog, CursorKeepers keepers, LogReaders readers)
+    {
+        (_context, Key, _start, _catalog, _keepers, _readers) = (context, key, start, catalog, keepers, readers);
+        var node = key.IsGroup ? "" : context.Settings.NodeName;
+        _search = keepers.BeginSearch(new CursorName { Node = node, Topic = key.Topic, Name = key.Name, IsGroup = key.IsGroup });
+        _window = new DeliveryWindow(context);
+        _subscriber = new SubscriberChannel(context, key, _window);
+        _filter = new MessageFilter(key.Topic);
+    }
 
-    /// <summary>Null until the search for the cursor has ended.</summary>
-    public LogReader? Reader { get; private set; }
+    public SubscriptionKey Key { get; }
 
-    public HostRef? Subscriber => _subscriber?.Subscriber;
+    public SubscriberChannel Subscriber => _subscriber;
 
     public bool IsStopping => _stoppedAt != Instant.Never;
 
     /// <summary>Whether it has stopped, and has saved its cursor or given up.</summary>
     public bool HasEnded { get; private set; }
 
-    public Instant NextDeadline => _hasMore ? Instant.Zero : _cursor?.NextDeadline ?? Instant.Never;
+    public Instant NextDeadline => _hasMore ? Instant.Zero : _placeBy > _context.Now ? _placeBy : _running?.Writer.NextDeadline ?? Instant.Never;
 
-    private OpenGaps Gaps => field ??= new OpenGaps(context, _window);
-
-    private bool IsDelivering => Subscriber is not null && !IsStopping;
+    private bool IsDelivering => _subscriber.IsAttached && !IsStopping;
 
     /// <summary>Sets the subscriber. It gets the unconfirmed messages of the one before, which it replaces.</summary>
     public void Attach(StartSubscription subscriber)
     {
-        Detach();
-        (_subscriber, _stoppedAt, _isAnnounced, _isDrained) = (subscriber, Instant.Never, false, false);
-        _window.RestartTimeout();
-        Gaps.Reset();
-        foreach (var gap in Gaps.All)
-            Report(gap);
-
-        Redeliver();
-    }
-
-    public void Detach()
-    {
-        Tell(new SubscriptionEnded());
-        _subscriber = null;
+        (_stoppedAt, _isAnnounced, _isDrained) = (Instant.Never, false, false);
+        _subscriber.Attach(subscriber);
     }
 
     /// <summary>Delivers no more, waits for the open confirmations, and saves the cursor.</summary>
     public void Stop()
     {
-        _stoppedAt = Instant.Min(_stoppedAt, context.Now);
-        Tell(new SubscriptionStopping());
+        (_stoppedAt, _placeBy) = (Instant.Min(_stoppedAt, _context.Now), Instant.Zero);
+        _subscriber.Tell(new SubscriptionStopping());
     }
-
-    public void Close()
-    {
-        if (Reader is not null)
-            readers.Close(Reader);
-
-        Detach();
-    }
-
-    /// <summary>A message that the subscriber cannot read is a gap. It would hold up all later ones otherwise.</summary>
-    public void Settle(long number, DeliveryOutcome outcome)
-    {
-        if (_window.Find(number) is not { Message: var message } delivery)
-            return;
-
-        if (outcome == DeliveryOutcome.Unreadable)
-        {
-            var gap = new LogGap(message.Origin, message.Sequence, message.Sequence, IsUnreadable: true);
-            _gaps++;
-            Gaps.Add(gap);
-            Gaps.OnTold(gap);
-        }
-
-        if (outcome == DeliveryOutcome.Returned)
-            delivery.IsReturned = true;
-        else
-            _window.Confirm(delivery);
-    }
-
-    public void OnGapHeard(LogGap gap) => Gaps.OnTold(gap);
 
     /// <summary>Saves the cursor at once, because the log is about to close.</summary>
     public void SaveLast()
     {
-        _cursor?.Overtake();
-        _cursor?.Advance(wantsMore: false);
+        _running?.Writer.Overtake();
+        _running?.Writer.Advance(wantsMore: false);
+    }
+
+    public void Close()
+    {
+        if (_running is not null)
+            _readers.Close(_running.Reader);
+
+        _keepers.EndSearch(_search);
+        _subscriber.Detach();
     }
 
     public void Advance()
     {
-        if (_cursor is null && keepers.Search(_search))
-            Begin();
-
-        if (Subscriber is not null)
-            Gaps.RemoveHeard(isEnding: IsStopping);
-
         _hasMore = false;
+        if (_running is null || _running.Writer.NextDeadline <= _context.Now)
+            _keepers.Ask(_search);
+        if (_running is null && _keepers.MayBegin(_search))
+            _running = Begin();
+
+        while (_running is not null && _search.HasFound)
+            Absorb(_running, _search.Take()!);
+
+        _subscriber.ForgetHeardGaps(isEnding: IsStopping);
         if (IsStopping)
-        {
-            HasEnded = TryEnd();
-            return;
-        }
-
-        if (_cursor is { HasBegun: true } && Subscriber is not null)
-            Deliver(_cursor, Reader!);
-
-        var isDue = _cursor?.NextDeadline <= context.Now;
-        _cursor?.Advance(wantsMore: IsDelivering);
-
-        // A node without file and members has saved its cursor already, and may have a longer lease now.
-        _hasMore |= isDue && _cursor!.IsSaved && IsDelivering && (Reader!.IsBehind || !_isAnnounced);
+            HasEnded = TryEnd(_running?.Writer);
+        else if (_running is not null)
+            Run(_running);
     }
 
     public SubscriptionReport Report()
     {
-        var confirmed = _window.ConfirmedPositions();
-        var tracks = Reader?.Tracks ?? [];
-        var behind = tracks.Sum(track => Math.Max(0, (double)track.Stream.Last + 1 - confirmed.GetValueOrDefault(track, track.Position).Next));
-        var oldest = tracks.Where(track => track.IsBehind).Select(track => Instant.Max(track.NextAt, Instant.Max(track.Stream.FirstAt, start.Since)))
+        var confirmed = _window.Unconfirmed.ToLookup(delivery => delivery.Track, delivery => delivery.Before.Next);
+        var tracks = _running?.Reader.Tracks ?? [];
+        var behind = tracks.Sum(track => Math.Max(0, (double)track.Stream.Last + 1 - confirmed[track].Append(track.Next).Min()));
+        var oldest = tracks.Where(track => track.IsBehind)
+            .Select(track => Instant.Max(track.NextAt, Instant.Max(track.Stream.FirstAt, _running!.Reader.Start.Since)))
             .Concat(_window.Unconfirmed.Select(delivery => delivery.At))
-            .Append(Reader is null ? start.CreatedAt : context.Now)
+            .Append(_running is null ? _start.CreatedAt : _context.Now)
             .Min();
-        var state = Subscriber is null ? SubscriptionState.NoSubscriber
-            : _cursor is null ? SubscriptionState.Starting
-            : _cursor.HasFailed ? SubscriptionState.CursorNotSaved
+        var state = !_subscriber.IsAttached ? SubscriptionState.NoSubscriber
+            : _running is null ? SubscriptionState.Starting
+            : _running.Writer.HasFailed ? SubscriptionState.CursorNotSaved
             : SubscriptionState.Running;
-        return new SubscriptionReport(key.Topic, key.IsGroup ? $"{key.Name} (group)" : key.Name, state, (long)behind, context.Now - oldest, _window.Unconfirmed.Count(), _gaps);
-    }
-
-    private void Begin()
-    {
-        var cursor = _search.Best?.Clone() ?? new Cursor { Since = start.Since.Micros, Created = start.CreatedAt.Micros };
-        var isIncomplete = _search.Best is null ? _search.IsDamaged : catalog.MayHaveForgotten(new Instant(cursor.Saved), cursor.Streams.Select(saved => saved.Stream.ToStream()));
-        cursor.Name = _search.Name;
-
-        // After the clock was set back, new messages would look older than the subscription.
-        start = cursor.Saved > context.Now.Micros ? default : new ReaderStart(new Instant(cursor.Since), new Instant(cursor.Created));
-        Reader = readers.Open(start, OnGap);
-        _cursor = new CursorWriter(context, keepers, cursor, Reader, _window, Gaps);
-        foreach (var saved in cursor.Streams)
+        var name = Key.IsGroup ? $"{Key.Name} (group)" : Key.Name;
+        return new SubscriptionReport(Key.Topic, name, state, (long)behind, _context.Now - oldest, _window.Unconfirmed.Count(), _subscriber.GapCount)
         {
-            var stream = saved.IsSigned ? catalog.GetSigned(saved.Stream.ToStream()) : catalog.Get(saved.Stream.ToStream());
-            if (stream.Last < saved.Read || stream.Version == 0)
-                catalog.Extend(stream, new DatedNumber(saved.Read, new Instant(cursor.Saved)), context.Now + context.Settings.RememberFor);
-
-            var track = Reader.Follow(stream);
-            track.Seek(new Position(saved.Read, saved.Skipped));
-            track.NextAt = new Instant(cursor.Saved);
-            _cursor.LeaseOf(track).Used = saved.Lease;
-        }
-
-        foreach (var gap in cursor.Gaps)
-            OnGap(LogGap.Of(gap));
-        if (isIncomplete)
-            OnGap(LogGap.Unknown);
+            MayHaveLostCursor = _running?.Lineage.MayHaveLostEarlier == true,
+        };
     }
 
-    private void Deliver(CursorWriter cursor, LogReader reader)
+    /// <summary>Only a new subscription has a start in time. With a cursor, positions alone decide, so no clock can skip a message.</summary>
+    private Running Begin()
+    {
+        var found = _search.Take();
+        var isIncomplete = found is null ? _search.IsDamaged : MayHaveForgotten(found);
+        var reader = _readers.Open(found is null ? _start : default, _subscriber.OnGap);
+        var lineage = new CursorLineage(_context, _catalog, reader, _search, found);
+        var origin = found is not null ? SubscriptionOrigin.Cursor : _search.IsCertain ? SubscriptionOrigin.New : SubscriptionOrigin.NewOrLost;
+        _placeBy = found is null && !IsStopping ? _context.Now + LogRequests.Timeout : Instant.Zero;
+        _context.Signal(new CursorSought(Key, origin));
+        ReportGapsOf(found, isIncomplete);
+        return new Running(reader, lineage, new CursorWriter(_context, _keepers, lineage, reader, _window, _subscriber.Gaps));
+    }
+
+    private void Absorb(Running running, Cursor other)
+    {
+        if (!running.Lineage.IsNews(other))
+            return;
+
+        var isIncomplete = MayHaveForgotten(other);
+        running.Writer.Repeat();
+        if (!running.Lineage.Absorb(other))
+            return;
+
+        _context.Signal(new CursorSought(Key, SubscriptionOrigin.LateCursor));
+        ReportGapsOf(other, isIncomplete);
+    }
+
+    private bool MayHaveForgotten(Cursor cursor) =>
+        _catalog.MayHaveForgotten(new Instant(cursor.Saved), cursor.Streams.Select(saved => saved.Stream.ToStream()));
+
+    private void ReportGapsOf(Cursor? cursor, bool isIncomplete)
+    {
+        foreach (var gap in cursor?.Gaps ?? [])
+            _subscriber.OnGap(LogGap.Of(gap));
+        if (isIncomplete)
+            _subscriber.OnGap(LogGap.Unknown);
+    }
+
+    private void Run(Running running)
+    {
+        var (reader, _, writer) = running;
+        if (writer.HasBegun && _subscriber.IsAttached)
+            Deliver(running);
+        if (_context.Now < writer.NextDeadline)
+            return;
+
+        // The first save waits until the start is a position in each stream: the next process will not know its time.
+        if (!reader.Place() && _context.Now < _placeBy)
+            return;
+
+        _placeBy = Instant.Zero;
+        reader.ReportLostEnds();
+        writer.Advance(wantsMore: IsDelivering);
+
+        // A node without file and members has saved its cursor already, and may have a longer lease now.
+        _hasMore |= writer.IsSaved && IsDelivering && (reader.IsBehind || !_isAnnounced);
+    }
+
+    private void Deliver(Running running)
     {
         if (!_isAnnounced)
-        {
-            context.Signal(new CursorSought(key, _search.Best is null && !_wasAnnounced ? SubscriptionOrigin.New : SubscriptionOrigin.Cursor));
-            Tell(new SubscriptionBegun());
-        }
+            _subscriber.Tell(new SubscriptionBegun());
 
-        _isAnnounced = _wasAnnounced = true;
-        if (_subscriber!.MayLoseMessages && _window.TakeTimeout())
-        {
-            context.Warn($"{key}", $"Subscription {key} has not confirmed a message in time, and gets it again. Does the subscriber call Confirm()?");
-            Redeliver();
-        }
-
-        for (var budget = LogComponent.EntriesPerTurn; _window.HasRoom && reader.Peek() is var (track, entry); budget--)
+        _isAnnounced = true;
+        _subscriber.RedeliverIfLate();
+        for (var budget = LogComponent.EntriesPerTurn; _window.HasRoom && running.Reader.Peek() is var (track, entry); budget--)
         {
             _hasMore |= budget == 0;
             if (budget == 0)
@@ -203,8 +201,8 @@ internal sealed class NamedSubscription(
                 _opened = (entry, entry.Open());
 
             if (_opened!.Value.Messages is not { } messages || (messages[0].Sequence, messages[^1].Sequence) != (entry.First, entry.Last))
-                reader.Skip(track, entry.Last);
-            else if (!TryDeliver(messages.AsSpan((int)(track.Next - entry.First)), entry.At, track, cursor))
+                running.Reader.Skip(track, entry.Last);
+            else if (!TryDeliver(messages.AsSpan((int)(track.Next - entry.First)), entry.At, track, running))
                 return;
 
             _opened = null;
@@ -212,79 +210,72 @@ internal sealed class NamedSubscription(
     }
 
     /// <summary>Returns false if the window or the lease ends before the messages do.</summary>
-    private bool TryDeliver(ReadOnlySpan<EnvelopeBody> messages, Instant at, Track track, CursorWriter cursor)
+    private bool TryDeliver(ReadOnlySpan<EnvelopeBody> messages, Instant at, Track track, Running running)
     {
-        var lease = cursor.LeaseOf(track);
+        var lease = track.Lease;
         foreach (var message in messages)
         {
-            if (_filter.Wants(message))
+            if (_filter.Wants(message) && IsForSubscriber(message, at, track, running.Reader.Start))
             {
                 if (message.Sequence > lease.Granted)
-                    cursor.Hurry();
+                    running.Writer.Hurry();
                 if (message.Sequence > lease.Granted || !_window.HasRoom)
                     return false;
 
-                var mayBeRepeated = message.Sequence <= lease.Used || at < cursor.MarkUntil;
-                Tell(new MessageDelivered(_window.Add(message, at, track).Number, message, mayBeRepeated));
-                lease.Used = Math.Max(lease.Used, message.Sequence);
+                _subscriber.Deliver(message, at, track, mayBeRepeated: message.Sequence <= lease.Used || at < running.Lineage.MarkUntil);
+                lease.Use(message.Sequence);
+                track.AwaitsEnd = true;
             }
 
             track.MarkRead(message.Sequence);
-            lease.Progress.Add(1, context.Now);
+            lease.Progress.Add(1, _context.Now);
+            if (track.TryResume())
+                break;
         }
 
         return true;
     }
 
-    private void Redeliver()
+    /// <summary>
+    /// A selective topic is broadcast late if its publisher did not know of a log. Such an object may be older than the subscription, or
+    /// may only stand for objects that the publisher has dropped meanwhile.
+    /// </summary>
+    private bool IsForSubscriber(EnvelopeBody message, Instant at, Track track, ReaderStart start)
     {
-        foreach (var delivery in _window.Unconfirmed)
-        {
-            delivery.IsReturned = false;
-            Tell(new MessageDelivered(delivery.Number, delivery.Message, MayBeRepeated: true));
-        }
+        if (Key.Topic.Length == 0 || LateBroadcast.Of(message.Payload) is not var (delay, dropped))
+            return true;
+
+        var isTooOld = at + -delay < (dropped > 0 ? start.CreatedAt : start.Since);
+        if (isTooOld && !track.AwaitsEnd)
+            track.Start = message.Sequence;
+        if (!isTooOld && dropped > 0)
+            _subscriber.OnGap(new LogGap(message.Origin, First: 0, Last: dropped));
+
+        return !isTooOld && dropped == 0;
     }
 
-    private void Tell(SubscriberSignal signal)
+    private bool TryEnd(CursorWriter? writer)
     {
-        if (_subscriber is not null)
-            context.Signal(signal.For(key, _subscriber.Subscriber));
-    }
-
-    /// <summary>A group's dispatcher may have no member to tell, so it says when it has told one.</summary>
-    private void Report(LogGap gap)
-    {
-        Tell(new GapFound(gap));
-        if (_subscriber is not null && !key.IsGroup)
-            Gaps.OnTold(gap);
-    }
-
-    private void OnGap(LogGap gap)
-    {
-        _gaps++;
-        Gaps.Add(gap);
-        Report(gap);
-        if (gap.IsUnreadable)
-            return;
-
-        var lost = gap.Last == 0 ? "an unknown number of broadcasts" : $"broadcasts {gap.First} to {gap.Last} of {gap.Publisher?.ShortId ?? "a publisher"}";
-        context.Warn($"gap {key}", $"Subscription {key} has missed {lost}, which no peer keeps any more. A file keeps them longer: see hypertoken.log.");
-    }
-
-    private bool TryEnd()
-    {
-        var open = Subscriber is null ? 0 : _window.Unconfirmed.Count(delivery => !delivery.IsReturned);
-        var isDrained = open == 0 || context.HasCome(_stoppedAt + DrainLimit);
+        var open = _subscriber.IsAttached ? _window.Unconfirmed.Count(delivery => !delivery.IsReturned) : 0;
+        var isDrained = open == 0 || _context.HasCome(_stoppedAt + DrainLimit);
         if (isDrained && !_isDrained && open > 0)
-            context.Warn($"stop {key}", $"Subscription {key} stops with {open} unconfirmed messages, which will come again. Lower hypertoken.log.max-unconfirmed for slow subscribers.");
+        {
+            _context.Warn(
+                $"stop {Key}",
+                $"Subscription {Key} stops with {open} unconfirmed messages, which will come again. Lower hypertoken.log.max-unconfirmed for slow subscribers.");
+        }
 
         if (isDrained && !_isDrained)
-            _cursor?.Overtake();
+            writer?.Overtake();
         else if (isDrained)
-            _cursor?.Hurry();
+            writer?.Hurry();
 
         _isDrained = isDrained;
-        _cursor?.Advance(wantsMore: false);
-        return (isDrained && _cursor is { IsSaved: true } or { HasFailed: true }) || context.HasCome(_stoppedAt + (_cursor is null ? DrainLimit / 3 : StopLimit));
+        _running?.Reader.Place();
+        writer?.Advance(wantsMore: false);
+        return (isDrained && writer is { IsSaved: true } or { HasFailed: true })
+            || _context.HasCome(_stoppedAt + (writer is null ? DrainLimit / 3 : StopLimit));
     }
+
+    private sealed record Running(LogReader Reader, CursorLineage Lineage, CursorWriter Writer);
 }

@@ -5,13 +5,16 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Log;
 
-/// <summary>Messages that nobody keeps any more, or that this node cannot read. The numbers are 0 if not even those are known.</summary>
+/// <summary>
+/// Messages that nobody keeps any more, or that this node cannot read. Both numbers are 0 if they are unknown. Objects that were never
+/// broadcast have no numbers: then the first is 0, and the last is their count.
+/// </summary>
 internal sealed record LogGap(PeerId? Publisher, ulong First, ulong Last, bool IsUnreadable = false)
 {
     public static readonly LogGap Unknown = new(Publisher: null, First: 0, Last: 0);
 
     /// <summary>The number of messages, or null if it is unknown.</summary>
-    public long? Count => Last == 0 ? null : (long)(Last - First + 1);
+    public long? Count => Last == 0 ? null : (long)(Last - Math.Max(First, 1) + 1);
 
     public static LogGap Of(CursorGap saved) => new(saved.Publisher.IsEmpty ? null : new PeerId(saved.Publisher.Span), saved.First, saved.Last, saved.IsUnreadable);
 

@@ -54,6 +54,9 @@ internal enum SubscriptionOrigin
 
     /// <summary>There is no cursor, but no node remembers enough to tell a first start from a lost cursor.</summary>
     NewOrLost,
+
+    /// <summary>It had begun anew, and its earlier cursor has turned up since.</summary>
+    LateCursor,
 }
 
 /// <summary>A signal from a subscription to its subscriber.</summary>

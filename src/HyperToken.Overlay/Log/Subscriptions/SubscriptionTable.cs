@@ -17,10 +17,10 @@ internal sealed class SubscriptionTable(LogContext context, StreamCatalog catalo
         switch (signal)
         {
             case DeliverySettled settled:
-                _subscriptions.GetValueOrDefault(settled.Key)?.Settle(settled.Delivery, settled.Outcome);
+                _subscriptions.GetValueOrDefault(settled.Key)?.Subscriber.Settle(settled.Delivery, settled.Outcome);
                 break;
             case GapHeard heard:
-                _subscriptions.GetValueOrDefault(heard.Key)?.OnGapHeard(heard.Gap);
+                _subscriptions.GetValueOrDefault(heard.Key)?.Subscriber.Gaps.OnTold(heard.Gap);
                 break;
             case StartSubscription start:
                 Start(start);
@@ -29,8 +29,8 @@ internal sealed class SubscriptionTable(LogContext context, StreamCatalog catalo
                 Stop(stop);
                 break;
             case SubscriberStopped stopped:
-                foreach (var subscription in All.Where(each => each.Subscriber == stopped.Subscriber))
-                    subscription.Detach();
+                foreach (var subscription in All.Where(each => each.Subscriber.Is(stopped.Subscriber)))
+                    subscription.Subscriber.Detach();
 
                 break;
         }
@@ -73,7 +73,7 @@ internal sealed class SubscriptionTable(LogContext context, StreamCatalog catalo
     private void Stop(StopSubscriptions request)
     {
         NamedSubscription[] named = [.. All.Where(each => request.Key is { } key ? each.Key == key : !each.Key.IsGroup)];
-        var chosen = Array.FindAll(named, each => request.Subscriber == HostRef.None || each.Subscriber == request.Subscriber);
+        var chosen = Array.FindAll(named, each => request.Subscriber == HostRef.None || each.Subscriber.Is(request.Subscriber));
         Array.ForEach(chosen, subscription => subscription.Stop());
         _stopping.Add((request.Caller, chosen));
     }

@@ -13,6 +13,12 @@ internal sealed class GroupDispatcher(TopicContext context, Registry registry, R
     /// <summary>The pause after a subscription that the log has refused or ended by itself.</summary>
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(5);
 
+    /// <summary>
+    /// How long after a dispatcher's last packet another node may take over without its word. It covers two probes of an idle session, and
+    /// the leases that the dispatcher has granted since.
+    /// </summary>
+    private static readonly TimeSpan TakeOverAfter = 2 * GroupTasks.LeaseTime;
+
     private readonly Instant _joinedAt = context.Now;
     private Phase _phase;
     private ulong _claimSync;
@@ -39,6 +45,13 @@ internal sealed class GroupDispatcher(TopicContext context, Registry registry, R
     public bool IsChanging => _phase is Phase.Claiming or Phase.Stopped || (_phase == Phase.Following && _retryAt > Instant.Zero);
 
     public IEnumerable<Listener> Members => registry.Like(RegistrationKind.Member, topic, name);
+
+    /// <summary>
+    /// The time until which no other node can have taken the group over. That is what a dispatcher cannot know after a pause or across a
+    /// cut, so it then marks what it hands out. Outside a cluster, only the end of a session lets another node take over.
+    /// </summary>
+    public Instant SoleUntil => Members.Select(member => member.Node.Session?.ReachedAt ?? Instant.Never).DefaultIfEmpty(Instant.Never).Min()
+        + (context.Self.Member.Length > 0 ? TakeOverAfter : context.Repair.Window);
 
     private Registration Claim => new(RegistrationKind.Dispatcher, topic, name);
 
@@ -74,9 +87,8 @@ internal sealed class GroupDispatcher(TopicContext context, Registry registry, R
                 exchange.Register(Claim, 1);
                 (_phase, _claimSync, _retryAt) = (Phase.Claiming, exchange.Sync(), Instant.Zero);
                 break;
-            case Phase.Stopped:
+            case Phase.Stopped when tasks.TryRelease(this):
             case Phase.Claiming when !IsOldest:
-                tasks.Forget(this);
                 exchange.Register(Claim, 0);
                 _phase = Phase.Following;
                 break;
@@ -96,6 +108,7 @@ internal sealed class GroupDispatcher(TopicContext context, Registry registry, R
     /// <summary>A node with a member may have made a claim that is still on its way, so even a silent one has to answer.</summary>
     private bool IsUncontested() =>
         exchange.IsSynced(_claimSync)
+        && context.HasCome(registry.LostDispatcherHeardAt + TakeOverAfter ?? Instant.Zero)
         && Members.All(member => member.Node == context.Self || member.Node.Synced >= _claimSync)
         && registry.Like(RegistrationKind.Dispatcher, topic, name).All(claim => claim.Node == context.Self);
 }

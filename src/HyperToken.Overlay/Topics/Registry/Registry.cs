@@ -19,6 +19,12 @@ internal sealed class Registry(TopicContext context)
     /// <summary>Grows whenever a member or a dispatcher of any group comes or goes.</summary>
     public long GroupsVersion { get; private set; }
 
+    /// <summary>Grows whenever <see cref="IsLogged"/> may have become true for a topic.</summary>
+    public long LogsVersion { get; private set; }
+
+    /// <summary>The last time at which this node heard a dispatcher that has gone without giving up its group.</summary>
+    public Instant? LostDispatcherHeardAt { get; private set; }
+
     public IEnumerable<Listener> All => _byNode.Values.SelectMany(listeners => listeners.Values);
 
     /// <summary>The topics that are broadcast for a log that is away, and until when.</summary>
@@ -58,6 +64,10 @@ internal sealed class Registry(TopicContext context)
         }
     }
 
+    /// <summary>Whether a log wants a topic, or did before it went away.</summary>
+    public bool IsLogged(string topic) =>
+        IsAbsent(topic) || IsAbsent(AllTopics) || Named(topic).Exists(IsOfLog) || Named(AllTopics).Exists(IsOfLog);
+
     /// <summary>Adds, changes or ends a registration. Returns true if it is new.</summary>
     public bool Set(TopicNode node, Registration registration, int count)
     {
@@ -71,6 +81,9 @@ internal sealed class Registry(TopicContext context)
 
     public void Remove(TopicNode node)
     {
+        if (Of(node).Any(listener => listener.Registration.Kind == RegistrationKind.Dispatcher))
+            LostDispatcherHeardAt = Instant.Max(LostDispatcherHeardAt ?? Instant.Zero, node.Session!.HeardAt);
+
         foreach (var listener in Of(node).ToArray())
             Remove(listener);
 
@@ -86,8 +99,11 @@ internal sealed class Registry(TopicContext context)
         }
 
         topic = _absentLogs.Count < MaxAbsentLogs || _absentLogs.ContainsKey(topic) ? topic : AllTopics;
+        LogsVersion += IsAbsent(topic) ? 0 : 1;
         _absentLogs[topic] = Instant.Max(_absentLogs.GetValueOrDefault(topic), context.Now + stillFor);
     }
+
+    private static bool IsOfLog(Listener listener) => listener.Registration is { NeedsBroadcast: true, Kind: not RegistrationKind.OlderPeer };
 
     private bool IsAbsent(string topic) => _absentLogs.GetValueOrDefault(topic) > context.Now;
 
@@ -106,6 +122,8 @@ internal sealed class Registry(TopicContext context)
         (_byNode.GetValueOrDefault(node) ?? (_byNode[node] = [])).Add(registration, listener);
         (registration.Kind == RegistrationKind.Pattern ? _patterns : _byName[registration.Name] = Named(registration.Name)).Add(listener);
         CountChange(registration);
+        LogsVersion += IsOfLog(listener) ? 1 : 0;
+        node.Session?.KeepsProbing |= registration.Kind == RegistrationKind.Member;
         return true;
     }
 

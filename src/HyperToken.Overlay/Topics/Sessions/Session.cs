@@ -35,7 +35,7 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
 
     private readonly Pacer _pacer = new();
     private readonly Queue<byte[]> _unsent = [];
-    private readonly Queue<byte[]> _unacknowledged = [];
+    private readonly Queue<(byte[] Segment, Instant SentAt)> _unacknowledged = [];
     private readonly Queue<(byte[] Item, ulong LastSegment)> _inFlight = [];
     private ArrayBufferWriter<byte>? _partial;
     private int _sentOfFirst;
@@ -57,6 +57,15 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
     public ulong RemoteNumber { get; set; }
 
     public long UnsentBytes { get; private set; }
+
+    /// <summary>The time at which the last packet arrived.</summary>
+    public Instant HeardAt { get; private set; }
+
+    /// <summary>The time at which the latest packet left that is known to have arrived. Unlike the other time, a pause cannot make it too late.</summary>
+    public Instant ReachedAt { get; private set; }
+
+    /// <summary>Whether <see cref="ReachedAt"/> has to stay recent. Otherwise the probes of one side are enough for both.</summary>
+    public bool KeepsProbing { get; set; }
 
     public bool IsSilent => SilentFor >= SilentAfter;
 
@@ -97,7 +106,7 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
                 _probeAt = context.Now + ProbeInterval;
 
             var segment = TakeSegment(++_sent);
-            _unacknowledged.Enqueue(segment);
+            _unacknowledged.Enqueue((segment, context.Now));
             _unacknowledgedBytes += segment.Length;
             _pacer.OnSegmentSent(context.Now);
             Send(_sent, segment);
@@ -137,6 +146,7 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
         if (packet.To != number)
             return true;
 
+        HeardAt = context.Now;
         OnAcknowledgement(packet);
         if (packet.Segment.IsEmpty || packet.Sent != _received + 1)
         {
@@ -156,18 +166,26 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
     {
         var before = _unacknowledged.Count;
         while (_unacknowledged.Count > 0 && _sent - (ulong)_unacknowledged.Count < packet.Received)
-            _unacknowledgedBytes -= _unacknowledged.Dequeue().Length;
+        {
+            var (segment, sentAt) = _unacknowledged.Dequeue();
+            (_unacknowledgedBytes, ReachedAt) = (_unacknowledgedBytes - segment.Length, Instant.Max(ReachedAt, sentAt));
+        }
+
         while (_inFlight.TryPeek(out var oldest) && oldest.LastSegment <= packet.Received)
             _inFlight.Dequeue();
 
         // Only an answer or a new acknowledgement proves that our packets arrive.
+        if (packet.IsAnswer && _askedAt != Instant.Never)
+            ReachedAt = Instant.Max(ReachedAt, _askedAt);
         if (packet.IsAnswer || _unacknowledged.Count < before || (IsIdle && _askedAt == Instant.Never))
             (_askedAt, _probeAt) = (Instant.Never, context.Now + (_unacknowledged.Count == 0 ? IdleInterval : ProbeInterval));
+        if (KeepsProbing && _askedAt == Instant.Never)
+            _probeAt = Instant.Min(_probeAt, ReachedAt + IdleInterval);
         if (!packet.HasGap)
             return;
 
         var next = _sent - (ulong)_unacknowledged.Count;
-        foreach (var segment in _unacknowledged)
+        foreach (var (segment, _) in _unacknowledged)
             Send(++next, segment);
     }
 

@@ -182,6 +182,10 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
         // Offer limits the messages that wait for a node, but not the registrations.
         foreach (var node in Nodes.Where(each => each.Session!.SilentFor > context.Repair.Window + Session.SilentAfter || each.Session.UnsentBytes > 4L * (context.Repair.MaxBytes + (64L << 20))).ToArray())
             Remove(node, hasLeft: false);
+
+        // A process whose clock was set back has a lower life than the one that it has replaced.
+        foreach (var node in Nodes.Where(each => each is { IsSilent: true, Member.Length: > 0 } && Nodes.Any(other => Replaces(other, each))).ToArray())
+            RemoveForGood(node, hasLeft: false);
         foreach (var id in _ended.Where(each => each.Value.Until <= context.Now).Select(each => each.Key).ToArray())
             _ended.Remove(id);
         foreach (var node in Nodes)
@@ -189,6 +193,9 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
 
         _advanceAt = Instant.Max(context.Now + Tick, Instant.EarliestOf(Nodes, static node => node.Session!.NextDeadline));
     }
+
+    private static bool Replaces(TopicNode later, TopicNode earlier) =>
+        later.Member == earlier.Member && later.Session!.Number > earlier.Session!.Number && !later.IsSilent;
 
     private void Add(TopicNode to, byte[] item)
     {

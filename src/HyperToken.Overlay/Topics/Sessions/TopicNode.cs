@@ -35,4 +35,7 @@ internal sealed class TopicNode(PeerId id, Session? session)
     public bool IsOpen => Life > 0 && !IsGone;
 
     public bool IsSilent => session?.IsSilent == true;
+
+    /// <inheritdoc cref="Session.RemoteTimeOf"/>
+    public long TimeOf(Instant time) => session?.RemoteTimeOf(time) ?? time.Micros;
 }

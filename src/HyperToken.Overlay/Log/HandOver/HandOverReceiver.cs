@@ -1,0 +1,93 @@
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>Fetches the messages that a leaving node keeps and this log lacks, and then tells that node that it may go.</summary>
+internal sealed class HandOverReceiver(
+    LogContext context, StreamCatalog catalog, LocalLog local, LogFile? file, HeadExchange heads, PageFetcher fetcher, LogRequests requests)
+{
+    private readonly Dictionary<LogPeer, Fetch> _fetches = [];
+
+    public void OnOffer(LogPeer from, LogMessage request)
+    {
+        if (from.Node is null && (context.IsMember || !context.IsPrivate))
+        {
+            context.Counters.Refused++;
+            Answer(from, request, isAccepted: false);
+            return;
+        }
+
+        foreach (var head in request.HandOver.Heads)
+            heads.Learn(head);
+
+        _fetches[from] = new Fetch(request, new Queue<KeptRange>(request.HandOver.Ranges.Select(range => range.Clone())));
+    }
+
+    /// <param name="isLeaving">Whether this node leaves too. Then the messages are safe here only if it has a file.</param>
+    public void Advance(bool isLeaving)
+    {
+        foreach (var (peer, fetch) in _fetches)
+        {
+            var isRefused = isLeaving && file is not { Failure: null };
+            if (peer.IsLinked && !isRefused && !TryFinish(peer, fetch))
+                continue;
+
+            _fetches.Remove(peer);
+            if (file is null || isRefused)
+                Answer(peer, fetch.Request, !isRefused);
+            else
+                file.AfterCommit(_ => Answer(peer, fetch.Request, isAccepted: true));
+        }
+    }
+
+    private bool TryFinish(LogPeer peer, Fetch fetch)
+    {
+        for (var budget = LogComponent.EntriesPerTurn; fetch.Ranges.TryPeek(out var range); budget--)
+        {
+            if (budget == 0)
+            {
+                context.WakeAt(context.Now);
+                return false;
+            }
+
+            if (catalog.Find(range.Stream.ToStream()) is not { } stream || (range.First = Math.Max(range.First, stream.Filled + 1)) > range.Last)
+                fetch.Ranges.Dequeue();
+            else if (!TryPass(peer, fetch, stream, range))
+                return false;
+        }
+
+        return true;
+    }
+
+    /// <summary>Moves the beginning of a range past the next messages that are here, or that the peer cannot send.</summary>
+    private bool TryPass(LogPeer peer, Fetch fetch, LogStream stream, KeptRange range)
+    {
+        var here = local.Read(stream, range.First, context.PageBytes);
+        if (here.Count > 0 && here[0].First <= range.First)
+        {
+            range.First = here[^1].Last + 1;
+            return true;
+        }
+
+        if (fetch.Hole is not { } hole || (hole.Stream, hole.First) != (stream, range.First))
+        {
+            var last = Math.Min(range.Last, here.Count > 0 ? here[0].First - 1 : ulong.MaxValue);
+            fetch.Hole = hole = new Hole(stream, range.First, Since: Instant.Zero, context.Now) { Last = last };
+        }
+
+        if (hole.Lacking.Contains(peer))
+            range.First = hole.Last + 1;
+        else
+            fetcher.FillFrom(peer, hole);
+
+        return hole.Lacking.Contains(peer);
+    }
+
+    private void Answer(LogPeer to, LogMessage request, bool isAccepted) =>
+        requests.Answer(to, request, new LogMessage { HandedOver = new HandedOver { IsAccepted = isAccepted } });
+
+    private sealed record Fetch(LogMessage Request, Queue<KeptRange> Ranges)
+    {
+        public Hole? Hole { get; set; }
+    }
+}

@@ -1,0 +1,93 @@
+using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>
+/// Hands over what a log keeps before its node leaves, so that a rolling restart loses nothing of a subscription that is away. It sends
+/// all cursors, and then names the messages that those have yet to read. The receivers fetch the ones that they lack.
+/// </summary>
+internal sealed class HandOverSender(
+    LogContext context, StreamCatalog catalog, KeptCursors cursors, CursorKeepers keepers, LogPartners partners, LogRequests requests)
+{
+    /// <summary>How long the other receivers get once the first has everything. One of them may have crashed a moment ago.</summary>
+    private static readonly TimeSpan GraceAfterFirst = TimeSpan.FromMilliseconds(500);
+
+    private readonly Dictionary<LogPeer, Step> _receivers = [];
+    private Instant _firstDoneAt = Instant.Never;
+
+    private enum Step
+    {
+        SendingCursors,
+        Fetching,
+        Done,
+        Refused,
+    }
+
+    public bool HasBegun { get; private set; }
+
+    public bool HasEnded { get; private set; }
+
+    /// <summary>Whether it has begun, and no node has taken over although one might have.</summary>
+    public bool HasFailed => HasBegun && !HasEnded && _firstDoneAt == Instant.Never;
+
+    /// <summary>A peer whose actor has crashed in its departure may leave again.</summary>
+    public void Begin() => (HasBegun, HasEnded) = (true, false);
+
+    public void Advance()
+    {
+        if (!HasBegun || HasEnded)
+            return;
+
+        var chosen = Candidates().Where(peer => _receivers.GetValueOrDefault(peer) != Step.Refused).Take(CursorKeepers.Copies).ToArray();
+        foreach (var peer in chosen.Where(each => _receivers.GetValueOrDefault(each) == Step.SendingCursors && keepers.HandOver(cursors.All, each)))
+            Offer(peer);
+
+        HasEnded = chosen.All(peer => _receivers.GetValueOrDefault(peer) == Step.Done) || context.HasCome(_firstDoneAt + GraceAfterFirst);
+    }
+
+    /// <summary>Members go by their rank in the directory, because every reader asks that.</summary>
+    private IEnumerable<LogPeer> Candidates()
+    {
+        var able = partners.Known.Where(peer => peer is { TakesHandOvers: true, IsLinked: true } && (!peer.IsSilent || _receivers.ContainsKey(peer)));
+        return context.IsMember ? able.Where(partners.IsMember).OrderBy(peer => LogPartners.DirectoryRankOf(peer.Node!))
+            : context.IsPrivate ? able.OrderBy(peer => (!peer.HasFile, !partners.All.Contains(peer)))
+            : [];
+    }
+
+    private void Offer(LogPeer peer)
+    {
+        var backlogs = new Backlogs(cursors.All);
+        var streams = catalog.All.Where(stream => stream.Last > 0).OrderByDescending(stream => stream.Version).ToArray();
+        var offer = new HandOver
+        {
+            Heads = { streams.Take(LogFrame.MaxHandOverItems).Select(stream => HeadExchange.HeadOf(stream, context)) },
+            Ranges = { streams.SelectMany(stream => RangesOf(stream, backlogs.FirstOf(stream.Id))).Take(LogFrame.MaxHandOverItems) },
+        };
+        _receivers[peer] = Step.Fetching;
+        requests.Ask(peer, new LogMessage { HandOver = offer }, answer =>
+        {
+            // A long backlog takes more time than one request has, so the offer is repeated.
+            _receivers[peer] = answer is null ? Step.SendingCursors : answer.HandedOver?.IsAccepted == true ? Step.Done : Step.Refused;
+            _firstDoneAt = _receivers[peer] == Step.Done ? Instant.Min(_firstDoneAt, context.Now) : _firstDoneAt;
+        });
+    }
+
+    private static IEnumerable<KeptRange> RangesOf(LogStream stream, ulong first)
+    {
+        KeptRange? range = null;
+        foreach (var entry in stream.InMemory.From(first))
+        {
+            if (range is not null && entry.First > range.Last + 1)
+            {
+                yield return range;
+                range = null;
+            }
+
+            (range ??= new KeptRange { Stream = stream.Id.ToBytes(), First = Math.Max(first, entry.First) }).Last = entry.Last;
+        }
+
+        if (range is not null)
+            yield return range;
+    }
+}

@@ -1,0 +1,108 @@
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>
+/// Finds out how the streams of publishers without a file end. One that leaves in order says so, and one that crashes in sight of this log
+/// loses only what was in flight. Any other may have gone on publishing unheard, while it or this log was away. Nobody can count those
+/// messages, so subscriptions report a gap of unknown length.
+/// </summary>
+internal sealed class StreamEnds
+{
+    /// <summary>A process that is seen to be gone this soon after its last answer has crashed. A cluster takes longer to down one that is cut off.</summary>
+    private static readonly TimeSpan CrashLimit = TimeSpan.FromSeconds(20);
+
+    private readonly LogContext _context;
+    private readonly StreamCatalog _catalog;
+    private readonly LogPartners _partners;
+
+    /// <summary>The watched streams. The publisher is null if it has not answered in this life of the log.</summary>
+    private readonly Dictionary<LogStream, (LogPeer? Publisher, Instant HeardAt)> _watched = [];
+    private Instant _inTouchSince = Instant.Never;
+
+    public StreamEnds(LogContext context, StreamCatalog catalog, LogPartners partners)
+    {
+        (_context, _catalog, _partners) = (context, catalog, partners);
+        catalog.Changed += OnChanged;
+        catalog.Forgotten += stream => _watched.Remove(stream);
+        foreach (var stream in catalog.All)
+            OnChanged(stream);
+    }
+
+    /// <summary>The stream to which this node may still add messages that only its memory has.</summary>
+    public LogStream? Running { get; private set; }
+
+    /// <summary>A peer that restarts after a crash of its actor goes on in another stream.</summary>
+    public void OnOwnBroadcast(LogStream stream)
+    {
+        if (stream != Running)
+            CloseOwn();
+
+        Running = stream;
+    }
+
+    /// <summary>Notes that this node publishes nothing more.</summary>
+    public void CloseOwn()
+    {
+        if (Running is not null)
+            _catalog.SetEnd(Running, StreamEnd.Complete);
+
+        Running = null;
+    }
+
+    /// <summary>Notes a partner's word that it still runs a stream.</summary>
+    public void OnRunning(LogPeer publisher, LogStream stream)
+    {
+        if (stream.Publisher != publisher.Contact.Id)
+            return;
+
+        _watched[stream] = (publisher, _context.Now);
+        _catalog.SetEnd(stream, StreamEnd.Watched);
+    }
+
+    /// <summary>Takes over what another log knows of an end, unless this one has heard of the stream since.</summary>
+    public void OnHead(LogStream stream, Head head)
+    {
+        var isHeard = _watched.TryGetValue(stream, out var watch) && watch.Publisher is { IsSilent: false };
+        var isBetter = (StreamEnd)head.End == StreamEnd.Complete || ((StreamEnd)head.End == StreamEnd.Lost && stream.End < StreamEnd.Lost && !isHeard);
+        if (isBetter && head.Last >= stream.Last && stream != Running)
+            _catalog.SetEnd(stream, (StreamEnd)head.End);
+    }
+
+    public void Advance()
+    {
+        // A publisher that this log cannot reach may be well, and another log may know of its end.
+        var isInTouch = _partners.IsSurveyed && (_context.IsMember
+            ? !_partners.LacksMembers && _partners.All.All(peer => !peer.IsSilent)
+            : _partners.All.Any(peer => !peer.IsSilent));
+        _inTouchSince = isInTouch ? Instant.Min(_inTouchSince, _context.Now) : Instant.Never;
+        foreach (var (stream, (publisher, heardAt)) in _watched.ToArray())
+            _catalog.SetEnd(stream, Judge(stream, publisher, heardAt));
+    }
+
+    private StreamEnd Judge(LogStream stream, LogPeer? publisher, Instant heardAt)
+    {
+        // A link also closes at a cut, so a member has to be gone from the cluster too.
+        var hasCrashed = publisher is not null && (_context.IsMember
+            ? !_partners.IsMember(publisher) && _context.Now - heardAt < CrashLimit
+            : !publisher.IsLinked && _context.Now - heardAt < 2 * LogRequests.Timeout);
+        if (hasCrashed)
+            return StreamEnd.Complete;
+
+        // It lives, but is no partner any more. Its new partners watch it.
+        if (stream.Publisher is { } id && _partners.Find(id) is { IsSilent: false } linked && !_partners.All.Contains(linked) && !_partners.HasSuccessor(linked))
+            return StreamEnd.Unknown;
+
+        // No cluster says that a free peer is gone for good, so it gets as long as its messages would last.
+        var limit = _context.Settings.GapTimeout + (_context.IsMember ? TimeSpan.Zero : _context.Peer.Broadcast.Repair.Window);
+        return _context.Now >= Instant.Max(Instant.Max(heardAt + CrashLimit, stream.GrewAt), _inTouchSince) + limit ? StreamEnd.Lost : StreamEnd.Watched;
+    }
+
+    private void OnChanged(LogStream stream)
+    {
+        if (stream.End == StreamEnd.Watched)
+            _watched.TryAdd(stream, (null, _context.Now + -CrashLimit));
+        else
+            _watched.Remove(stream);
+    }
+}

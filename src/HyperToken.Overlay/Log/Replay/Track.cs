@@ -1,0 +1,77 @@
+namespace HyperToken.Overlay.Log;
+
+/// <summary>A place in a stream.</summary>
+/// <param name="Read">The last message that was read.</param>
+/// <param name="Skipped">The last message that was passed over. Unlike the other number, no signature proves this one.</param>
+internal readonly record struct Position(ulong Read, ulong Skipped)
+{
+    public ulong Next => Math.Max(Read, Skipped) + 1;
+}
+
+/// <summary>One reader's progress in one stream.</summary>
+internal sealed class Track(LogStream stream)
+{
+    public LogStream Stream => stream;
+
+    public Position Position { get; private set; }
+
+    public ulong Next => Position.Next;
+
+    public bool IsBehind => Next <= stream.Last;
+
+    /// <summary>The time of the entry at which the reader stands, or of the one before a hole.</summary>
+    public Instant NextAt { get; set; }
+
+    public Queue<LogEntry> Ahead { get; } = [];
+
+    /// <summary>The state in which the local log was last searched. Another search would find the same.</summary>
+    public (ulong Next, long Additions, ulong Version) Searched { get; set; }
+
+    public Hole? Hole { get; set; }
+
+    /// <summary>A head of the stream, and when the log learned of it.</summary>
+    public DatedNumber Known { get; set; }
+
+    /// <summary>Whether all partners have been asked for a hole in vain.</summary>
+    public bool WasSought { get; set; }
+
+    public ulong LastGapEnd { get; set; }
+
+    /// <summary>The last message that was passed over because the reader began later.</summary>
+    public ulong Start { get; set; }
+
+    /// <summary>During a replay, its last message and the position from which the reader then goes on.</summary>
+    public (ulong After, Position To)? Resume { get; set; }
+
+    /// <summary>Whether the subscriber has got messages of this stream, and so would have to hear that its end is lost.</summary>
+    public bool AwaitsEnd { get; set; }
+
+    public Lease Lease { get; } = new();
+
+    public void BeginAfter(ulong number) => Seek(Position with { Skipped = Start = number });
+
+    /// <summary>Returns true if a replay has just ended.</summary>
+    public bool TryResume()
+    {
+        if (Resume is not var (after, to) || Next <= after)
+            return false;
+
+        Resume = null;
+        Seek(to.Next > Next ? to : Position);
+        return true;
+    }
+
+    /// <summary>Moves on, and lets go of the entries that are read.</summary>
+    public void MarkRead(ulong number)
+    {
+        Position = new Position(number, Skipped: 0);
+        while (Ahead.TryPeek(out var entry) && entry.Last <= number)
+            Ahead.Dequeue();
+    }
+
+    public void Seek(Position position)
+    {
+        (Position, Hole, Searched) = (position, null, default);
+        Ahead.Clear();
+    }
+}

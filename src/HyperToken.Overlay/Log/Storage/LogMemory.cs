@@ -1,0 +1,84 @@
+namespace HyperToken.Overlay.Log;
+
+/// <summary>
+/// Decides how long entries stay in memory. It has the limits of repair, with which it shares the bytes of broadcasts. But without a
+/// file, the backlog of a subscription that runs or has just stopped stays beyond its time, while there is room.
+/// </summary>
+internal sealed class LogMemory(LogContext context, KeptCursors cursors, LogPartners partners, LogFile? file)
+{
+    private readonly Queue<(LogStream Stream, LogEntry Entry, Instant AddedAt)> _recent = [];
+    private Queue<(LogStream Stream, LogEntry Entry, Instant AddedAt)> _overdue = [];
+    private Backlogs? _backlogs;
+    private long _bytes;
+
+    private Broadcast.Repair.RepairSettings Limits => context.Peer.Broadcast.Repair;
+
+    private int Count => _recent.Count + _overdue.Count;
+
+    private Backlogs Backlogs => _backlogs ??= new Backlogs(
+        file is { Failure: null } ? [] : cursors.All.Where(copy => context.Now - copy.At < Limits.Window));
+
+    /// <summary>Returns false if another entry contains it.</summary>
+    public bool TryAdd(LogStream stream, LogEntry entry)
+    {
+        if (!stream.InMemory.TryAdd(entry))
+            return false;
+
+        _recent.Enqueue((stream, entry, context.Now));
+        _bytes += entry.Bytes.Length;
+        return true;
+    }
+
+    /// <summary>Brings the memory within its limits. Call it after the readers have had their turn.</summary>
+    public void Evict()
+    {
+        while (Count > Limits.MaxMessages || (_bytes > Limits.MaxBytes && Count > 1))
+            Remove(_overdue.Count > 0 ? _overdue.Dequeue() : _recent.Dequeue());
+
+        while (_recent.TryPeek(out var oldest) && context.Now - oldest.AddedAt >= Limits.Window)
+        {
+            if (Backlogs.Contains(_recent.Dequeue().Entry))
+                _overdue.Enqueue(oldest);
+            else
+                Remove(oldest);
+        }
+    }
+
+    /// <summary>Lets go of the overdue entries that have been read, and warns of a backlog that will soon be too large. Call it now and then.</summary>
+    public void Review()
+    {
+        _backlogs = null;
+        if (_overdue.Count > 0)
+        {
+            var overdue = _overdue.ToLookup(each => Backlogs.Contains(each.Entry));
+            _overdue = new(overdue[true]);
+            foreach (var read in overdue[false])
+                Remove(read);
+        }
+
+        if (IsHalfOfRoom(Count, _bytes) && !Backlogs.IsEmpty && !partners.Known.Any(peer => peer.HasFile))
+            WarnOfBacklog();
+    }
+
+    private bool IsHalfOfRoom(int count, long bytes) => count > Limits.MaxMessages / 2 || bytes > Limits.MaxBytes / 2;
+
+    private void WarnOfBacklog()
+    {
+        var unread = _overdue.Concat(_recent).Select(each => each.Entry).Where(Backlogs.Contains).ToList();
+        if (!IsHalfOfRoom(unread.Count, unread.Sum(entry => (long)entry.Bytes.Length)))
+            return;
+
+        context.Warn(
+            nameof(WarnOfBacklog),
+            $"The backlog of {Backlogs.ReaderOf(unread[0]).Describe()} fills more than half of this node's room for messages. When that is " +
+            "full, the oldest become a gap. Speed up the subscriber, set hypertoken.log.path, or raise the limits in hypertoken.broadcast.repair.");
+    }
+
+    private void Remove((LogStream Stream, LogEntry Entry, Instant AddedAt) kept)
+    {
+        var (stream, entry, _) = kept;
+        _bytes -= entry.Bytes.Length;
+        stream.InMemory.Remove(entry);
+        stream.Evicted = DatedNumber.Max(stream.Evicted, new DatedNumber(entry.Last, entry.At));
+    }
+}

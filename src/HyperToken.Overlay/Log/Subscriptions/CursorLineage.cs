@@ -1,0 +1,155 @@
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>
+/// Puts a reader where its cursor says, and merges other copies that turn up later. A copy of an earlier lineage shows that the
+/// subscription has begun anew by mistake: the reader then goes back for the messages that it skipped at its start, and for no others.
+/// </summary>
+internal sealed class CursorLineage
+{
+    /// <summary>Room for the saves of an earlier life beyond the one that was found, in case the clock was set back.</summary>
+    private const ulong VersionsPerLife = 1UL << 16;
+    private const int MaxAbsorbed = 16;
+
+    private readonly LogContext _context;
+    private readonly StreamCatalog _catalog;
+    private readonly LogReader _reader;
+
+    /// <summary>The fields of the cursor that belong to no stream.</summary>
+    private readonly Cursor _head;
+    private readonly bool _isCreatedHere;
+    private readonly ulong _firstVersion;
+    private ulong _earlierVersion;
+
+    /// <param name="context">The log's surroundings.</param>
+    /// <param name="catalog">The streams.</param>
+    /// <param name="reader">The subscription's reader, which has not read anything yet.</param>
+    /// <param name="search">The search, which has found enough.</param>
+    /// <param name="found">Its best copy, or null to begin a new lineage at the reader's start.</param>
+    public CursorLineage(LogContext context, StreamCatalog catalog, LogReader reader, CursorSearch search, Cursor? found)
+    {
+        (_context, _catalog, _reader, _isCreatedHere) = (context, catalog, reader, found is null);
+        _head = new Cursor
+        {
+            Name = search.Name,
+            Since = found?.Since ?? reader.Start.Since.Micros,
+            Created = found?.Created ?? reader.Start.CreatedAt.Micros,
+            Absorbed = { found?.Absorbed.TakeLast(MaxAbsorbed) ?? [] },
+            MayHaveLostEarlier = found?.MayHaveLostEarlier ?? !search.IsCertain,
+            HasStarts = true,
+        };
+
+        // It begins at the time, so that this life also wins over one whose last save it has not found.
+        _earlierVersion = found?.Version ?? 0;
+        _firstVersion = _head.Version = Math.Max(_earlierVersion + VersionsPerLife, (ulong)context.Now.Micros);
+        if (found is null)
+            return;
+
+        foreach (var saved in found.Streams)
+            Restore(TrackOf(saved, found), saved);
+
+        TakeMarks(found);
+    }
+
+    /// <summary>The time up to which all messages are marked, because an earlier life may have gone beyond the leases that were found.</summary>
+    public Instant MarkUntil { get; private set; }
+
+    /// <summary>It is said for as long as the messages of a lost cursor would be kept.</summary>
+    public bool MayHaveLostEarlier => _head.MayHaveLostEarlier && _context.Now < new Instant(_head.Created) + _context.Settings.KeepFor;
+
+    /// <summary>Returns the next save, without its streams and gaps.</summary>
+    public Cursor NextVersion(bool isRunning)
+    {
+        // After a partition with two dispatchers, the one that goes on has to win.
+        _head.Version = Math.Max(_head.Version + 1, _head.Name.IsGroup ? (ulong)_context.Now.Micros : 0);
+        var cursor = _head.Clone();
+        (cursor.Saved, cursor.IsRunning) = (_context.Now.Micros, isRunning);
+
+        // A dispatcher that does not stop in order may be cut off, and may save longer leases on its own side.
+        cursor.MarkUntil = !cursor.Name.IsGroup ? 0 : isRunning ? long.MaxValue : MarkUntil.Micros;
+        return cursor;
+    }
+
+    /// <summary>Whether a copy says something that this life does not know.</summary>
+    public bool IsNews(Cursor other) => other.Created == _head.Created
+        ? other.Version > _head.Version || (other.Version > _earlierVersion && other.Version <= _firstVersion)
+        : !_head.Absorbed.Contains(other.Created);
+
+    /// <summary>Merges a copy that <see cref="IsNews"/>. Returns true if it is of an earlier lineage.</summary>
+    public bool Absorb(Cursor other)
+    {
+        var saved = other.Streams.DistinctBy(each => each.Stream).ToDictionary(each => TrackOf(each, other));
+        _head.Version = Math.Min(Math.Max(_head.Version, other.Version), long.MaxValue - VersionsPerLife);
+        foreach (var (track, theirs) in saved)
+            track.Lease.Use(Math.Max(theirs.Lease, theirs.Read));
+
+        TakeMarks(other);
+        if (other.Created == _head.Created)
+        {
+            _earlierVersion = Math.Min(other.Version, _firstVersion);
+            return false;
+        }
+
+        long[] absorbed = [.. _head.Absorbed.Union(other.Absorbed).Append(other.Created).Distinct().TakeLast(MaxAbsorbed)];
+        _head.Absorbed.Clear();
+        _head.Absorbed.Add(absorbed);
+
+        // Taking an earlier lineage for a later one would skip messages, so both the clocks and the positions have to say so.
+        if (!_isCreatedHere && other.Created > _head.Created && saved.Any(each => each.Value.Start > each.Key.Start))
+            return false;
+
+        _reader.ForgetStart();
+        _head.MayHaveLostEarlier = false;
+        foreach (var track in _reader.Tracks.ToArray())
+            GoBack(track, saved.GetValueOrDefault(track) ?? new CursorStream());
+
+        return true;
+    }
+
+    private static void Restore(Track track, CursorStream saved)
+    {
+        track.Seek(new Position(saved.Read, saved.Skipped));
+        (track.Start, track.AwaitsEnd) = (saved.Start, saved.AwaitsEnd);
+        track.Resume = saved.ResumeTo > saved.ResumeAfter ? (saved.ResumeAfter, new Position(saved.ResumeTo, Skipped: 0)) : null;
+        track.Lease.Use(saved.Lease);
+    }
+
+    private void GoBack(Track track, CursorStream earlier)
+    {
+        var position = new Position(earlier.Read, earlier.Skipped);
+        var isUntouched = track is { Position.Read: 0, Resume: null } && track.Position.Skipped == track.Start;
+        track.AwaitsEnd |= earlier.AwaitsEnd;
+        if (!isUntouched && position.Next > track.Start)
+        {
+            track.Start = Math.Min(track.Start, earlier.Start);
+            return;
+        }
+
+        // The earlier lineage may have come further than its copy says, so the replay is marked.
+        track.Lease.Use(track.Start);
+        track.Resume ??= isUntouched ? null : (track.Start, track.Position);
+        track.Start = earlier.Start;
+        track.Seek(position);
+        _reader.Follow(track.Stream);
+    }
+
+    private void TakeMarks(Cursor cursor)
+    {
+        MarkUntil = Instant.Max(MarkUntil, new Instant(Math.Min(cursor.MarkUntil, _context.Now.Micros)));
+        foreach (var track in cursor.MarkUntil == long.MaxValue ? _reader.Tracks : [])
+            track.Lease.Use(track.Stream.Last);
+    }
+
+    private Track TrackOf(CursorStream saved, Cursor cursor)
+    {
+        var (id, savedAt) = (saved.Stream.ToStream(), new Instant(Math.Min(cursor.Saved, _context.Now.Micros)));
+        var stream = saved.IsSigned ? _catalog.GetSigned(id) : _catalog.Get(id);
+        if (stream.Last < saved.Read || stream.Version == 0)
+            _catalog.Extend(stream, new DatedNumber(saved.Read, savedAt), _context.Now + _context.Settings.RememberFor);
+
+        var track = _reader.Follow(stream);
+        track.NextAt = savedAt;
+        return track;
+    }
+}

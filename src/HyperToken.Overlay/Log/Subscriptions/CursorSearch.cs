@@ -1,0 +1,55 @@
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>
+/// The search for the copies of one cursor. It goes on while the subscription runs, because a node with a copy may turn up late.
+/// </summary>
+/// <remarks>
+/// A subscription that finds no cursor begins a new <i>lineage</i>, which <see cref="Cursor.Created"/> names. Versions compare only
+/// within a lineage.
+/// </remarks>
+internal sealed class CursorSearch(CursorName name)
+{
+    private const int MaxLineages = 16;
+
+    private readonly Dictionary<long, Cursor> _newest = [];
+
+    public CursorName Name => name;
+
+    public bool HasFound => _newest.Count > 0;
+
+    /// <summary>Whether the file has a copy that cannot be read.</summary>
+    public bool IsDamaged { get; set; }
+
+    /// <summary>Whether a node that would know of the cursor has answered.</summary>
+    public bool IsCertain { get; set; }
+
+    public HashSet<LogPeer> Asked { get; } = [];
+
+    public HashSet<LogPeer> Answered { get; } = [];
+
+    /// <summary>The time since which the members to ask are known.</summary>
+    public Instant Since { get; set; } = Instant.Never;
+
+    /// <summary>Of two copies of one save, the one that asks for fewer marks is first-hand.</summary>
+    public void Offer(Cursor? cursor)
+    {
+        if (cursor is null)
+            return;
+
+        var isBetter = _newest.TryGetValue(cursor.Created, out var known)
+            ? cursor.Version > known.Version || (cursor.Version == known.Version && cursor.MarkUntil < known.MarkUntil)
+            : _newest.Count < MaxLineages;
+        if (isBetter)
+            _newest[cursor.Created] = cursor;
+    }
+
+    /// <summary>Removes and returns the copy with the highest version, or null.</summary>
+    public Cursor? Take()
+    {
+        var best = _newest.Values.MaxBy(cursor => cursor.Version);
+        _newest.Remove(best?.Created ?? 0);
+        return best;
+    }
+}

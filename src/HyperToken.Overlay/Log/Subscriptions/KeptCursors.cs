@@ -1,0 +1,138 @@
+using Google.Protobuf;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>The cursors that this node keeps, its own and those of others: in memory, and in its file if it has one.</summary>
+internal sealed class KeptCursors(LogContext context, LogFile? file)
+{
+    public const int MaxCursors = 10_000;
+    private const long MaxBytes = 16 << 20;
+
+    private readonly Dictionary<CursorName, KeptCopy> _copies = [];
+    private long _bytes;
+    private bool _hasDropped;
+
+    public IReadOnlyCollection<KeptCopy> All => _copies.Values;
+
+    /// <summary>Whether a cursor that is not here cannot have been saved within the time for which messages are kept.</summary>
+    public bool RemembersAll => !_hasDropped && context.Now - context.StartedAt >= context.Settings.KeepFor;
+
+    /// <summary>Looks for a cursor of a group or of another member. Returns false if the file cannot say whether it has one.</summary>
+    public bool TryFind(CursorName name, out Cursor? cursor)
+    {
+        var isRead = _copies.ContainsKey(name) || TryLoad(name);
+        cursor = _copies.GetValueOrDefault(name)?.Cursor;
+        return isRead;
+    }
+
+    /// <summary>Offers a search the copies of one of this node's own cursors. Returns false if the file cannot be read.</summary>
+    public bool TryOffer(CursorSearch search)
+    {
+        search.Offer(_copies.GetValueOrDefault(search.Name)?.Cursor);
+        if (file is null)
+            return true;
+        if (!file.TryReadCursor(FileKeyOf(search.Name), out var bytes))
+            return false;
+
+        var stored = Parse(bytes);
+        search.Offer(stored);
+        search.IsDamaged = bytes is not null && stored is null;
+
+        // A group may have run on other nodes while this one was away.
+        search.IsCertain |= file.KnowsAllCursors && !search.Name.IsGroup;
+        return true;
+    }
+
+    /// <summary>Keeps a cursor of this node. Returns the copy that stays in memory instead, as <see cref="Keep"/> does.</summary>
+    public Cursor? KeepOwn(Cursor cursor)
+    {
+        file?.Save(FileKeyOf(cursor.Name), cursor.ToByteArray());
+        return KeepInMemory(cursor, context.Self.Id);
+    }
+
+    /// <summary>
+    /// Keeps a cursor of another node. Returns the copy that stays instead, if that is newer or has another lineage. Only the subscription
+    /// can merge two lineages, so a keeper holds on to the first until it gets a cursor that has absorbed it.
+    /// </summary>
+    public Cursor? Keep(Cursor cursor, PeerId from)
+    {
+        TryFind(cursor.Name, out _);
+        var other = KeepInMemory(cursor, from);
+        if (other is null && cursor.Name.IsGroup)
+            file?.Save(FileKeyOf(cursor.Name), cursor.ToByteArray());
+        else if (other is null)
+            file?.Save(MemberKeyOf(cursor.Name), cursor.ToByteArray());
+
+        return other;
+    }
+
+    /// <summary>
+    /// A file belongs to one node, so its own cursors hold even if the node's name has changed. A line break before a group's name keeps
+    /// it apart from a subscription of the same name.
+    /// </summary>
+    private static SubscriptionKey FileKeyOf(CursorName name) => new(name.Topic, name.IsGroup ? $"\n{name.Name}" : name.Name);
+
+    private static MemberCursorKey MemberKeyOf(CursorName name) => new(name.Node, name.Topic, name.Name);
+
+    /// <summary>Returns null if there are no bytes, or if they are damaged.</summary>
+    private static Cursor? Parse(byte[]? bytes) =>
+        bytes is not null && ProtobufReader.TryParse(Cursor.Parser, bytes) is { } cursor && LogFrame.IsValid(cursor) ? cursor : null;
+
+    private static bool Replaces(Cursor cursor, Cursor kept) =>
+        cursor.HasStarts && cursor.Created != kept.Created ? cursor.Absorbed.Contains(kept.Created) : cursor.Version >= kept.Version;
+
+    private bool TryLoad(CursorName name)
+    {
+        byte[]? bytes = null;
+        if (file is not null && !(name.IsGroup ? file.TryReadCursor(FileKeyOf(name), out bytes) : file.TryReadCursor(MemberKeyOf(name), out bytes)))
+            return false;
+        if (Parse(bytes) is not { } cursor)
+            return true;
+
+        // The subscription may have gone on while this node was away, so its leases prove nothing.
+        (cursor.Name, cursor.MarkUntil) = (name, cursor.IsRunning ? long.MaxValue : cursor.MarkUntil);
+        KeepInMemory(cursor, from: null);
+        return true;
+    }
+
+    private Cursor? KeepInMemory(Cursor cursor, PeerId? from)
+    {
+        if (_copies.TryGetValue(cursor.Name, out var old) && !Replaces(cursor, old.Cursor))
+            return old.Cursor;
+        if (old?.Cursor.Version == cursor.Version)
+            return null;
+
+        var copy = _copies[cursor.Name] = new KeptCopy(cursor, cursor.CalculateSize(), from, context.Now);
+        _bytes += copy.Bytes - (old?.Bytes ?? 0);
+        while (_copies.Count > MaxCursors || _bytes > MaxBytes)
+        {
+            var (name, oldest) = _copies.MinBy(each => each.Value.At);
+            _copies.Remove(name);
+            (_bytes, _hasDropped) = (_bytes - oldest.Bytes, true);
+            context.Counters.Dropped++;
+            context.Warn(nameof(MaxCursors), $"This node keeps too many cursors, and drops that of {name.Describe()}.");
+        }
+
+        return null;
+    }
+}
+
+/// <summary>A cursor in memory.</summary>
+/// <param name="Cursor">The cursor.</param>
+/// <param name="Bytes">Its size.</param>
+/// <param name="From">The peer that has sent it, or null if it comes from the file.</param>
+/// <param name="At">The time of its arrival.</param>
+internal sealed record KeptCopy(Cursor Cursor, int Bytes, PeerId? From, Instant At)
+{
+    public HashSet<LogPeer> HandedTo { get; } = [];
+}
+
+internal static class CursorNames
+{
+    public static string Describe(this CursorName name) =>
+        name.IsGroup ? $"{new SubscriptionKey(name.Topic, name.Name) { IsGroup = true }}"
+        : $"subscription {new SubscriptionKey(name.Topic, name.Name)}{(name.Node.Length == 0 ? "" : $" on {name.Node}")}";
+}

@@ -1,0 +1,28 @@
+using Google.Protobuf;
+using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Topics;
+
+/// <summary>Describes the broadcast of a selective topic's object that its publisher has made only when it heard of a log.</summary>
+/// <param name="Delay">The age of the object at the time of its broadcast.</param>
+/// <param name="Dropped">If this is not 0, there is no object: the broadcast stands for so many that the publisher no longer had.</param>
+internal readonly record struct LateBroadcast(TimeSpan Delay, ulong Dropped)
+{
+    /// <summary>Reads the payload of a topic's broadcast without copying it. Returns null if that was not late.</summary>
+    public static LateBroadcast? Of(ReadOnlyMemory<byte> payload)
+    {
+        var (delay, dropped) = (0UL, 0UL);
+        while (ProtobufReader.TryReadField(ref payload, out var field, out var number, out _))
+        {
+            delay = field == TopicPayload.DelayMillisFieldNumber ? Math.Min(number, uint.MaxValue) : delay;
+            dropped = field == TopicPayload.DroppedFieldNumber ? Math.Min(number, long.MaxValue) : dropped;
+        }
+
+        return delay == 0 && dropped == 0 ? null : new LateBroadcast(TimeSpan.FromMilliseconds((long)delay), dropped);
+    }
+
+    /// <summary>Adds the description to a payload. Protobuf merges the fields of messages that follow each other.</summary>
+    public byte[] AddTo(ReadOnlySpan<byte> payload) =>
+        [.. payload, .. new TopicPayload { DelayMillis = (ulong)Delay.TotalMilliseconds, Dropped = Dropped }.ToByteArray()];
+}

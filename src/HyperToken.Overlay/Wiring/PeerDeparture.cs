@@ -1,0 +1,52 @@
+namespace HyperToken.Overlay.Wiring;
+
+/// <summary>
+/// The last steps of an orderly stop, after the subscriptions and the topics have ended. The peer waits until its own messages are
+/// acknowledged and its log has handed over, or until that has taken too long. Otherwise a message that only this node has would be lost.
+/// </summary>
+internal sealed class PeerDeparture
+{
+    /// <summary>The time that a hand-over gets even if the earlier steps have used up the limit, as they do when a node has just crashed.</summary>
+    public static readonly TimeSpan LeastHandOverTime = TimeSpan.FromMilliseconds(500);
+
+    private Step _step;
+
+    private enum Step
+    {
+        Staying,
+        Sending,
+        HandingOver,
+        AwaitingAcknowledgements,
+    }
+
+    /// <summary>The time at which the peer leaves in any case.</summary>
+    public Instant NextDeadline { get; private set; } = Instant.Never;
+
+    public void Begin(Instant deadline) => (_step, NextDeadline) = (Step.Sending, deadline);
+
+    /// <summary>Returns true once, when the peer has to send its log <see cref="Log.HandOverLog"/>.</summary>
+    /// <param name="hasLog">Whether the log runs.</param>
+    /// <param name="isAllSent">Whether no own message waits for the links.</param>
+    /// <param name="now">The current time.</param>
+    public bool TryBeginHandOver(bool hasLog, bool isAllSent, Instant now)
+    {
+        if (_step != Step.Sending || (!isAllSent && now < NextDeadline))
+            return false;
+
+        _step = hasLog ? Step.HandingOver : Step.AwaitingAcknowledgements;
+        NextDeadline = hasLog ? Instant.Max(NextDeadline, now + LeastHandOverTime) : NextDeadline;
+        return hasLog;
+    }
+
+    public void OnHandedOver() => _step = _step == Step.HandingOver ? Step.AwaitingAcknowledgements : _step;
+
+    /// <summary>Returns true once, when the peer has to say goodbye.</summary>
+    public bool IsDue(bool isAllAcknowledged, Instant now)
+    {
+        if (now < NextDeadline && !(_step == Step.AwaitingAcknowledgements && isAllAcknowledged))
+            return false;
+
+        (_step, NextDeadline) = (Step.Staying, Instant.Never);
+        return true;
+    }
+}
