@@ -27,7 +27,7 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
 
     /// <summary>For each stream, a number beyond which it has no entry.</summary>
     private readonly Dictionary<StreamId, ulong> _ends = [];
-    private long? _lastId;
+    private long _lastId;
 
     /// <inheritdoc cref="ILogStore.Read"/>
     public List<LogEntry> Read(StreamId stream, ulong from, int bytes)
@@ -56,6 +56,13 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
     /// <summary>Returns the id of the row that was written last, or 0.</summary>
     public long ReadLastId() => sql["SELECT max(id) FROM entries"].Scalar();
 
+    /// <summary>Returns the checksum in a row, or null if the row is gone.</summary>
+    public long? ReadChecksum(long id)
+    {
+        using var rows = sql["SELECT checksum FROM entries WHERE id = ?"].With(id).Read();
+        return rows.Next() ? rows.Integer(0) : null;
+    }
+
     /// <summary>Returns the id of the row that was written after another, or 0.</summary>
     public long ReadIdAfter(long id) => sql["SELECT min(id) FROM entries WHERE id > ?"].With(id).Scalar();
 
@@ -80,7 +87,13 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
         return found;
     }
 
-    public void Add(LogEntry entry, Instant now)
+    /// <summary>
+    /// Chooses the ids of new rows, before this process deletes any. SQLite would use the ids of deleted rows again: then a program that
+    /// follows the file would miss the new rows, and they would count as old.
+    /// </summary>
+    public void BeginIds(Instant now) => _lastId = Math.Max(now.Micros, ReadLastId());
+
+    public void Add(LogEntry entry)
     {
         var end = _ends.TryGetValue(entry.Stream, out var known) ? known : ReadEnd(entry.Stream);
         _ends[entry.Stream] = Math.Max(end, entry.Last);
@@ -93,9 +106,7 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
             sql["DELETE FROM entries WHERE stream = ? AND last BETWEEN ? AND ?"].With(entry.Stream).With(entry.First).With(entry.Last).Run();
         }
 
-        // SQLite would use the ids of deleted rows again, and a program that follows the file would miss the new rows.
-        _lastId = (_lastId ?? Math.Max(now.Micros, ReadLastId())) + 1;
-        sql["INSERT INTO entries VALUES (?, ?, ?, ?, ?, ?, ?, ?)"].With(_lastId.Value)
+        sql["INSERT INTO entries VALUES (?, ?, ?, ?, ?, ?, ?, ?)"].With(++_lastId)
             .With(entry.Stream).With(entry.First).With(entry.Last).With(entry.At).With(entry.IsChunked).With(ChecksumOf(entry)).With(entry.Bytes.Span).Run();
     }
 
@@ -111,9 +122,10 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
 
     /// <summary>Walks through all streams, each in order and the oldest entry first. No read stays open between two steps.</summary>
     /// <param name="start">Returns the number after which a stream's walk begins.</param>
-    public IEnumerable<EntryRow> OldestFirst(Func<StreamId, ulong> start)
+    /// <param name="periodOf">Returns a rank for a row's id, which counts before the row's date.</param>
+    public IEnumerable<EntryRow> OldestFirst(Func<StreamId, ulong> start, Func<long, int>? periodOf = null)
     {
-        var fronts = new PriorityQueue<EntryRow, (Instant, long)>();
+        var fronts = new PriorityQueue<EntryRow, (int, Instant, long)>();
         foreach (var stream in Streams())
             EnqueueAfter(stream, start(stream));
 
@@ -127,7 +139,10 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
         {
             using var rows = sql["SELECT id, last, at, length(bytes) FROM entries WHERE stream = ? AND last > ? ORDER BY last"].With(stream).With(number).Read();
             if (rows.Next() && rows.Number(1) > number)
-                fronts.Enqueue(new EntryRow(rows.Integer(0), stream, rows.Number(1), rows.Time(2), rows.Integer(3)), (rows.Time(2), rows.Integer(0)));
+            {
+                var row = new EntryRow(rows.Integer(0), stream, rows.Number(1), rows.Integer(3));
+                fronts.Enqueue(row, (periodOf?.Invoke(row.Id) ?? 0, rows.Time(2), row.Id));
+            }
         }
     }
 
@@ -161,5 +176,5 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
     }
 }
 
-/// <summary>The place, age and size of an entry in the file.</summary>
-internal readonly record struct EntryRow(long Id, StreamId Stream, ulong Last, Instant At, long Bytes);
+/// <summary>The place and size of an entry in the file.</summary>
+internal readonly record struct EntryRow(long Id, StreamId Stream, ulong Last, long Bytes);

@@ -1,10 +1,9 @@
-using HyperToken.Overlay;
 using HyperToken.Overlay.Log;
 
 namespace HyperToken.Sqlite;
 
 /// <summary>Removes the oldest entries beyond <c>keep-for</c> and <c>keep-bytes</c>. A stream loses them from its beginning, so it gets no holes.</summary>
-internal sealed class Retention(EntryTable entries, LogSettings settings)
+internal sealed class Retention(EntryTable entries, EntryAges ages, LogSettings settings)
 {
     /// <summary>A commit removes at most so much more than it adds, because publishers wait for it.</summary>
     public const long MaxStepBytes = 8 << 20;
@@ -16,20 +15,20 @@ internal sealed class Retention(EntryTable entries, LogSettings settings)
 
     /// <summary>A full file makes this much extra room, so that most commits remove nothing.</summary>
     private readonly long _spareBytes = Math.Min(settings.KeepBytes / 32, 1 << 20);
-    private Instant _dueAt;
+    private TimeSpan _dueAt;
 
     /// <summary>Makes room before entries are added. So they use the freed pages, and their own commit never removes them.</summary>
-    public void MakeRoom(IReadOnlyList<LogEntry> coming, long usedBytes, Instant now)
+    public void MakeRoom(IReadOnlyList<LogEntry> coming, long usedBytes)
     {
         var needed = coming.Sum(entry => (long)entry.Bytes.Length + RowBytes);
         var excess = usedBytes + needed - settings.KeepBytes;
-        if (excess <= 0 && now < _dueAt)
+        if (excess <= 0 && ages.Running < _dueAt)
             return;
 
         var (wanted, freed) = (excess > 0 ? excess + _spareBytes : 0, 0L);
-        foreach (var row in entries.OldestFirst(start: _ => 0))
+        foreach (var row in entries.OldestFirst(start: _ => 0, ages.PeriodOf))
         {
-            if (freed >= wanted && row.At + settings.KeepFor > now)
+            if (freed >= wanted && !ages.HasExpired(ages.PeriodOf(row.Id)))
                 break;
             if (freed >= needed + MaxStepBytes)
                 return;
@@ -38,6 +37,6 @@ internal sealed class Retention(EntryTable entries, LogSettings settings)
             freed += row.Bytes + RowBytes;
         }
 
-        _dueAt = now + Interval;
+        _dueAt = ages.Running + Interval;
     }
 }

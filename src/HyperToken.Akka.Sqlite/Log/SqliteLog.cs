@@ -14,7 +14,7 @@ internal sealed class SqliteLog : ILogStore
     private const long MaxWalBytes = 8 << 20;
 
     /// <summary>The tables that came after the first version of format 1. Earlier versions ignore them.</summary>
-    private const string AddedSchema = EndTable.Schema + MemberCursorTable.Schema + FactTable.Schema;
+    private const string AddedSchema = EndTable.Schema + MemberCursorTable.Schema + FactTable.Schema + RunningTimeTable.Schema;
 
     private readonly string _path;
     private readonly Action<string> _warn;
@@ -25,6 +25,7 @@ internal sealed class SqliteLog : ILogStore
     private readonly EndTable _ends;
     private readonly MemberCursorTable _memberCursors;
     private readonly FactTable _facts;
+    private readonly EntryAges _ages;
     private readonly Retention _retention;
     private WriterLock? _lock;
     private long _pageBytes;
@@ -46,13 +47,16 @@ internal sealed class SqliteLog : ILogStore
         (_entries, _heads, _cursors) = (new EntryTable(_sql, OnDamage), new HeadTable(_sql, OnDamage), new CursorTable(_sql, OnDamage));
         (_ends, _facts) = (new EndTable(_sql, OnDamage), new FactTable(_sql, OnDamage));
         _memberCursors = new MemberCursorTable(_sql, OnDamage);
-        _retention = new Retention(_entries, settings);
+        _ages = new EntryAges(new RunningTimeTable(_sql, OnDamage), _entries, settings.KeepFor);
+        _retention = new Retention(_entries, _ages, settings);
         try
         {
             if (!Connection.OpenForWriting(_ => Prepare(settings)))
                 warn($"Other programs cannot read the log file {_path} while this peer runs: the disk is full, or offers no shared memory.");
 
             Bytes = ReadUsedBytes();
+            if (_hasAddedTables)
+                _ages.Load();
 
             // An earlier version drops cursors from a full table without leaving a note.
             KnowsAllCursors = !_isNew && !_cursors.IsFull() && (!_hasAddedTables || _facts.Read(FactTable.DroppedCursor) == 0);
@@ -87,9 +91,13 @@ internal sealed class SqliteLog : ILogStore
         try
         {
             if (!_hasCommitted)
+            {
                 Upgrade();
+                _entries.BeginIds(now);
+            }
 
-            Apply(batch, now);
+            _ages.Advance(now);
+            Apply(batch);
             var dropped = SaveCursors(batch, now);
             var bytes = ReadUsedBytes();
             _sql["COMMIT"].Run();
@@ -144,7 +152,7 @@ internal sealed class SqliteLog : ILogStore
             Connection.Run($"BEGIN; {FileKind.Log.Mark} {EntryTable.Schema} {HeadTable.Schema} {CursorTable.Schema} {AddedSchema} COMMIT");
         }
 
-        _hasAddedTables = Connection.Number("SELECT count(*) FROM sqlite_schema WHERE name = 'facts'") > 0;
+        _hasAddedTables = Connection.Number("SELECT count(*) FROM sqlite_schema WHERE name = 'running_time'") > 0;
         _pageBytes = Connection.Number("PRAGMA page_size");
     }
 
@@ -155,7 +163,7 @@ internal sealed class SqliteLog : ILogStore
         _ends.RemoveOrphans();
     }
 
-    private void Apply(LogBatch batch, Instant now)
+    private void Apply(LogBatch batch)
     {
         foreach (var stream in batch.Forgotten)
         {
@@ -164,9 +172,9 @@ internal sealed class SqliteLog : ILogStore
             _ends.Remove(stream);
         }
 
-        _retention.MakeRoom(batch.Entries, batch.Forgotten.Count == 0 ? Bytes : ReadUsedBytes(), now);
+        _retention.MakeRoom(batch.Entries, batch.Forgotten.Count == 0 ? Bytes : ReadUsedBytes());
         foreach (var entry in batch.Entries)
-            _entries.Add(entry, now);
+            _entries.Add(entry);
         foreach (var head in batch.Heads)
         {
             _heads.Save(head);

@@ -35,6 +35,9 @@ public abstract class LogFileTest : IDisposable
     private protected static string Describe(LogEntry entry) =>
         $"{entry.Stream.Low} {entry.First}-{entry.Last} {entry.At.Micros} {entry.IsChunked} {Convert.ToHexString(entry.Bytes.Span)}";
 
+    private protected static void AssertIsSound(SqliteLog log) =>
+        Assert.Equal(1, log.Connection.Number("SELECT min(integrity_check = 'ok') FROM pragma_integrity_check"));
+
     private protected string PathOf(string name) => Path.Combine(Folder, name);
 
     /// <summary>Runs statements as another program would.</summary>
@@ -46,7 +49,8 @@ public abstract class LogFileTest : IDisposable
     }
 
     /// <summary>Creates a file as the first version of format 1 wrote it.</summary>
-    private protected void CreateOldFile() => Run(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Log", "format-1.sql")));
+    private protected void CreateOldFile(string name = "log") =>
+        Run(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Log", "format-1.sql")), name);
 
     /// <summary>Damages every occurrence of a text in a closed file.</summary>
     private protected void FlipBitIn(ReadOnlySpan<byte> text, string name = "log")

@@ -25,12 +25,12 @@ public sealed class RetentionTests : LogFileTest
     }
 
     [Fact]
-    public void Entries_should_leave_by_their_age_and_not_by_the_order_of_writing()
+    public void Entries_that_were_written_together_should_leave_a_full_file_by_their_dates()
     {
-        using var log = Open(settings: Small with { KeepFor = TimeSpan.FromSeconds(100) });
-        Write(log, Entry(30), Entry(10), Entry(21), Entry(20) with { Stream = Bob });
-        log.Write(Nothing, Second(120));
-        Assert.Equal([21, 30], Numbers(log));
+        using var log = Open(settings: Small);
+        Write(log, Entry(30, 200_000), Entry(10, 200_000), Entry(21, 200_000), Entry(20, 200_000) with { Stream = Bob });
+        Write(log, Entry(31, 450_000));
+        Assert.Equal([21, 30, 31], Numbers(log));
         Assert.Empty(Numbers(log, Bob));
     }
 

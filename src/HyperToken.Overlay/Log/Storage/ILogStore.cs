@@ -32,7 +32,8 @@ internal interface ILogStore : IDisposable
 
     /// <summary>
     /// Writes all of a batch or nothing, and removes the oldest entries beyond the limits. An entry replaces those that end within it,
-    /// and is left out if another one contains it. A batch may be empty.
+    /// and is left out if another one contains it. A batch may be empty. An entry's age is the time for which the store has been open
+    /// since it was written, so <paramref name="now"/> may jump: a step counts for at most two minutes, and a step back not at all.
     /// </summary>
     void Write(LogBatch batch, Instant now);
 }

@@ -1,0 +1,71 @@
+using HyperToken.Overlay;
+
+namespace HyperToken.Sqlite;
+
+/// <summary>
+/// Measures the ages of entries in running time: the time for which peers have had the file open. The dates of entries and the wall clock
+/// can both be wrong by days. A few hundred marks map running times to entry ids, so most commits write nothing for this.
+/// </summary>
+internal sealed class EntryAges(RunningTimeTable table, EntryTable entries, TimeSpan keepFor)
+{
+    /// <summary>An entry stays for up to this fraction of <c>keep-for</c> longer.</summary>
+    private const int MarksPerKeepFor = 256;
+
+    /// <summary>Each start adds a mark too, up to this limit.</summary>
+    private const int MaxMarks = 2 * MarksPerKeepFor;
+
+    /// <summary>The log writes at least once a minute, so a longer step is a jump of the clock or a pause.</summary>
+    private static readonly TimeSpan MaxStep = TimeSpan.FromMinutes(2);
+
+    /// <summary>A restart loses up to this much running time, which only makes entries stay longer.</summary>
+    private readonly TimeSpan _saveEvery = TimeSpan.FromSeconds(Math.Clamp(keepFor.TotalSeconds / MarksPerKeepFor, 1, 10));
+    private List<AgeMark> _marks = [];
+    private Instant? _lastWrite;
+    private TimeSpan _saveAt;
+
+    public TimeSpan Running { get; private set; }
+
+    public void Load()
+    {
+        (Running, _marks) = table.Read();
+
+        // Once a mark's entry is gone, an earlier version may have given lower ids to new entries. The next mark covers the old ones.
+        _marks.RemoveAll(mark => entries.ReadChecksum(mark.LastId) != mark.Checksum);
+    }
+
+    /// <summary>Call it before a transaction changes entries. Then the marks name only committed rows, and stay true after a rollback.</summary>
+    public void Advance(Instant now)
+    {
+        var isFirst = _lastWrite is null;
+        Running += TimeSpan.FromTicks(Math.Clamp((now - (_lastWrite ?? now)).Ticks, 0, MaxStep.Ticks));
+        _lastWrite = now;
+        if (Running < _saveAt)
+            return;
+
+        _saveAt = Running + _saveEvery;
+        while (_marks.Count > 1 && HasExpired(period: 1))
+            _marks.RemoveAt(0);
+
+        var (newest, lastId) = (_marks.LastOrDefault(), entries.ReadLastId());
+        var isDue = _marks.Count == 0 || Running - newest.Running >= keepFor / MarksPerKeepFor || (isFirst && _marks.Count < MaxMarks);
+        if (isDue && lastId > newest.LastId && entries.ReadChecksum(lastId) is { } checksum)
+            _marks.Add(new AgeMark(Running, lastId, checksum));
+        if (_marks.Count > 0)
+            table.Save(Running, _marks);
+    }
+
+    /// <summary>Returns the period between two marks in which an entry was written. Later periods have higher numbers.</summary>
+    public int PeriodOf(long id)
+    {
+        var (low, high) = (0, _marks.Count);
+        while (low < high)
+        {
+            var middle = (low + high) / 2;
+            (low, high) = _marks[middle].LastId < id ? (middle + 1, high) : (low, middle);
+        }
+
+        return low;
+    }
+
+    public bool HasExpired(int period) => period < _marks.Count && Running - _marks[period].Running >= keepFor;
+}
