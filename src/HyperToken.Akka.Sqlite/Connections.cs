@@ -9,6 +9,12 @@ internal static class Connections
 {
     private const string Library = "e_sqlite3";
 
+    /// <summary>SQLITE_FCNTL_SIZE_HINT.</summary>
+    private const int SizeHintCode = 5;
+
+    /// <summary>SQLITE_FCNTL_CHUNK_SIZE.</summary>
+    private const int ChunkSizeCode = 6;
+
     /// <summary>SQLITE_FCNTL_HAS_MOVED.</summary>
     private const int HasMovedCode = 20;
 
@@ -53,6 +59,16 @@ internal static class Connections
             : !File.Exists(connection.DataSource);
     }
 
+    /// <summary>Allocates disk space for the file up to a size. Returns false if the disk refuses, and true if the library cannot ask.</summary>
+    public static bool TryAllocate(this SqliteConnection connection, long bytes, long pageBytes)
+    {
+        // SQLite ignores the hint for a file without a chunk size.
+        var chunk = (int)pageBytes;
+        return raw.GetNativeLibraryName() != Library
+            || FileControl(connection.Handle!, name: 0, ChunkSizeCode, ref chunk) != raw.SQLITE_OK
+            || FileControl(connection.Handle!, name: 0, SizeHintCode, ref bytes) == raw.SQLITE_OK;
+    }
+
     public static SqliteCommand Command(this SqliteConnection connection, string text, params (string Name, object? Value)[] parameters)
     {
         var command = connection.CreateCommand();
@@ -82,4 +98,7 @@ internal static class Connections
 
     [DllImport(Library, EntryPoint = "sqlite3_file_control", CallingConvention = CallingConvention.Cdecl)]
     private static extern int FileControl(SafeHandle database, nint name, int code, ref int value);
+
+    [DllImport(Library, EntryPoint = "sqlite3_file_control", CallingConvention = CallingConvention.Cdecl)]
+    private static extern int FileControl(SafeHandle database, nint name, int code, ref long value);
 }

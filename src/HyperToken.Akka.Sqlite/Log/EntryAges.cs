@@ -54,6 +54,8 @@ internal sealed class EntryAges(RunningTimeTable table, EntryTable entries, Time
             table.Save(Running, _marks);
     }
 
+    public void OnRollback() => _saveAt = TimeSpan.Zero;
+
     /// <summary>Returns the period between two marks in which an entry was written. Later periods have higher numbers.</summary>
     public int PeriodOf(long id)
     {

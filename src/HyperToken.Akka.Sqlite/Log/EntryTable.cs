@@ -91,7 +91,7 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
     /// Chooses the ids of new rows, before this process deletes any. SQLite would use the ids of deleted rows again: then a program that
     /// follows the file would miss the new rows, and they would count as old.
     /// </summary>
-    public void BeginIds(Instant now) => _lastId = Math.Max(now.Micros, ReadLastId());
+    public void BeginIds(Instant now) => _lastId = Math.Max(_lastId, Math.Max(now.Micros, ReadLastId()));
 
     public void Add(LogEntry entry)
     {
@@ -115,6 +115,11 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
         sql["DELETE FROM entries WHERE stream = ?"].With(stream).Run();
         _ends.Remove(stream);
     }
+
+    /// <summary>Removes up to so many entries from the beginning of a stream. Returns false if it has none.</summary>
+    public bool RemoveFirst(StreamId stream, long count) =>
+        sql["DELETE FROM entries WHERE id IN (SELECT id FROM entries WHERE stream = ? ORDER BY last LIMIT ?)"]
+            .With(stream).With(count).Run() > 0;
 
     public void Remove(EntryRow row) => sql["DELETE FROM entries WHERE id = ?"].With(row.Id).Run();
 

@@ -18,7 +18,7 @@ internal sealed class Retention(EntryTable entries, EntryAges ages, LogSettings 
     private TimeSpan _dueAt;
 
     /// <summary>Makes room before entries are added. So they use the freed pages, and their own commit never removes them.</summary>
-    public void MakeRoom(IReadOnlyList<LogEntry> coming, long usedBytes)
+    public void MakeRoom(IReadOnlyList<LogEntry> coming, long usedBytes, long stepBytes)
     {
         var needed = coming.Sum(entry => (long)entry.Bytes.Length + RowBytes);
         var excess = usedBytes + needed - settings.KeepBytes;
@@ -30,7 +30,7 @@ internal sealed class Retention(EntryTable entries, EntryAges ages, LogSettings 
         {
             if (freed >= wanted && !ages.HasExpired(ages.PeriodOf(row.Id)))
                 break;
-            if (freed >= needed + MaxStepBytes)
+            if (freed >= needed + stepBytes)
                 return;
 
             entries.Remove(row);
@@ -38,5 +38,22 @@ internal sealed class Retention(EntryTable entries, EntryAges ages, LogSettings 
         }
 
         _dueAt = ages.Running + Interval;
+    }
+
+    public void OnRollback() => _dueAt = TimeSpan.Zero;
+
+    /// <summary>Removes at least one entry, whatever the limits say. Returns false if there is none.</summary>
+    public bool RemoveOldest(long bytes)
+    {
+        var freed = 0L;
+        foreach (var row in entries.OldestFirst(start: _ => 0, ages.PeriodOf))
+        {
+            entries.Remove(row);
+            freed += row.Bytes + RowBytes;
+            if (freed >= bytes)
+                break;
+        }
+
+        return freed > 0;
     }
 }

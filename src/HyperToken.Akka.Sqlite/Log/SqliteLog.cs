@@ -13,27 +13,14 @@ internal sealed class SqliteLog : ILogStore
     private const int PageBytes = 8 << 10;
     private const long MaxWalBytes = 8 << 20;
 
-    /// <summary>The tables that came after the first version of format 1. Earlier versions ignore them.</summary>
-    private const string AddedSchema = EndTable.Schema + MemberCursorTable.Schema + FactTable.Schema + RunningTimeTable.Schema;
-
     private readonly string _path;
     private readonly Action<string> _warn;
+    private readonly long _walBytes;
     private readonly Statements _sql;
-    private readonly EntryTable _entries;
-    private readonly HeadTable _heads;
-    private readonly CursorTable _cursors;
-    private readonly EndTable _ends;
-    private readonly MemberCursorTable _memberCursors;
-    private readonly FactTable _facts;
-    private readonly EntryAges _ages;
-    private readonly Retention _retention;
+    private readonly LogTables _tables;
+    private readonly BatchWriter _writer;
     private WriterLock? _lock;
-    private long _pageBytes;
     private bool _isNew;
-
-    /// <summary>False while a file of an earlier version lacks the tables that were added since. The first commit creates them.</summary>
-    private bool _hasAddedTables;
-    private bool _hasCommitted;
 
     /// <summary>Opens a file, which is created if it does not exist.</summary>
     /// <param name="settings">The path and the limits.</param>
@@ -41,25 +28,24 @@ internal sealed class SqliteLog : ILogStore
     /// <exception cref="LogFileException">The file cannot be used.</exception>
     public SqliteLog(LogSettings settings, Action<string> warn)
     {
-        (_path, _warn) = (Path.GetFullPath(settings.Path!), warn);
+        (_path, _warn, _walBytes) = (Path.GetFullPath(settings.Path!), warn, Math.Min(settings.KeepBytes / 4, MaxWalBytes));
         Connection = Connections.To(_path);
         _sql = new Statements(Connection);
-        (_entries, _heads, _cursors) = (new EntryTable(_sql, OnDamage), new HeadTable(_sql, OnDamage), new CursorTable(_sql, OnDamage));
-        (_ends, _facts) = (new EndTable(_sql, OnDamage), new FactTable(_sql, OnDamage));
-        _memberCursors = new MemberCursorTable(_sql, OnDamage);
-        _ages = new EntryAges(new RunningTimeTable(_sql, OnDamage), _entries, settings.KeepFor);
-        _retention = new Retention(_entries, _ages, settings);
         try
         {
-            if (!Connection.OpenForWriting(_ => Prepare(settings)))
+            var isShared = Connection.OpenForWriting(_ => Prepare(settings));
+            if (!DiskSpace.CanCheckpoint(Connection))
+            {
+                CloseAndRescue();
+                isShared = Connection.OpenForWriting(_ => Prepare(settings));
+            }
+
+            if (!isShared)
                 warn($"Other programs cannot read the log file {_path} while this peer runs: the disk is full, or offers no shared memory.");
 
-            Bytes = ReadUsedBytes();
-            if (_hasAddedTables)
-                _ages.Load();
-
-            // An earlier version drops cursors from a full table without leaving a note.
-            KnowsAllCursors = !_isNew && !_cursors.IsFull() && (!_hasAddedTables || _facts.Read(FactTable.DroppedCursor) == 0);
+            var space = new DiskSpace(Connection, _sql, _walBytes);
+            _tables = new LogTables(Connection, _sql, space, settings, Warn);
+            _writer = new BatchWriter(_tables, space, Warn);
         }
         catch (Exception failure)
         {
@@ -68,55 +54,26 @@ internal sealed class SqliteLog : ILogStore
         }
     }
 
-    public long Bytes { get; private set; }
+    public long Bytes => _tables.Bytes;
 
-    public bool KnowsAllCursors { get; private set; }
+    public bool KnowsAllCursors => !_isNew && !_tables.MayHaveDroppedCursors;
 
     internal SqliteConnection Connection { get; }
 
-    public IReadOnlyList<StreamHead> ReadHeads() =>
-        Use(() => _heads.Read().ConvertAll(head => _hasAddedTables ? head with { End = _ends.Read(head) } : head));
+    public IReadOnlyList<StreamHead> ReadHeads() => Use(_tables.ReadHeads);
 
-    public byte[]? ReadCursor(SubscriptionKey key) => Use(() => _cursors.Read(key));
+    public byte[]? ReadCursor(SubscriptionKey key) => Use(() => _tables.Cursors.Read(key));
 
-    public byte[]? ReadMemberCursor(MemberCursorKey key) => Use(() => _hasAddedTables ? _memberCursors.Read(key) : null);
+    public byte[]? ReadMemberCursor(MemberCursorKey key) => Use(() => _tables.ReadMemberCursor(key));
 
-    public IReadOnlyList<LogEntry> Read(StreamId stream, ulong from, int bytes) => Use(() => _entries.Read(stream, from, bytes));
+    public IReadOnlyList<LogEntry> Read(StreamId stream, ulong from, int bytes) => Use(() => _tables.Entries.Read(stream, from, bytes));
 
-    public DatedNumber LastBefore(StreamId stream, Instant time) => Use(() => _entries.LastBefore(stream, time));
+    public DatedNumber LastBefore(StreamId stream, Instant time) => Use(() => _tables.Entries.LastBefore(stream, time));
 
-    public void Write(LogBatch batch, Instant now) => Bytes = Use(() =>
+    public void Write(LogBatch batch, Instant now) => Use(() =>
     {
-        _sql["BEGIN IMMEDIATE"].Run();
-        try
-        {
-            if (!_hasCommitted)
-            {
-                Upgrade();
-                _entries.BeginIds(now);
-            }
-
-            _ages.Advance(now);
-            Apply(batch);
-            var dropped = SaveCursors(batch, now);
-            var bytes = ReadUsedBytes();
-            _sql["COMMIT"].Run();
-            _hasAddedTables = _hasCommitted = true;
-            foreach (var limit in dropped)
-            {
-                KnowsAllCursors = false;
-                _warn($"The log file {_path} keeps at most {limit}, and has dropped the one that was saved longest ago.");
-            }
-
-            return bytes;
-        }
-        catch
-        {
-            // After some failures SQLite has rolled back already, and this one fails without harm.
-            sqlite3_exec(Connection.Handle, "ROLLBACK");
-            _entries.OnRollback();
-            throw;
-        }
+        _writer.Write(batch, now);
+        return true;
     });
 
     public void Dispose()
@@ -128,6 +85,13 @@ internal sealed class SqliteLog : ILogStore
 
     private void Prepare(LogSettings settings)
     {
+        // The file is incomplete until a rescue has ended, so this comes before the first read.
+        if (WalRescue.HasBegun(Connection.DataSource))
+        {
+            _lock ??= new WriterLock(Connection);
+            WalRescue.Finish(Connection.DataSource);
+        }
+
         var isNew = FileKind.Log.IsNew(Connection, _path);
 
         // SQLite opens a file that it may not write, and would fail only at the first commit.
@@ -135,76 +99,33 @@ internal sealed class SqliteLog : ILogStore
             SqliteException.ThrowExceptionForRC(SQLITE_READONLY, db: null);
 
         _lock ??= new WriterLock(Connection);
-        var walBytes = Math.Min(settings.KeepBytes / 4, MaxWalBytes);
         Connection.Run($"""
             PRAGMA busy_timeout = 1000;
             PRAGMA page_size = {PageBytes};
             PRAGMA journal_mode = WAL;
             PRAGMA synchronous = {(settings.Sync ? "FULL" : "NORMAL")};
-            PRAGMA wal_autocheckpoint = {walBytes / PageBytes};
-            PRAGMA journal_size_limit = {2 * walBytes};
+            PRAGMA wal_autocheckpoint = {_walBytes / PageBytes};
+            PRAGMA journal_size_limit = {2 * _walBytes};
             """);
 
         // The peer that held the lock may have created the tables meanwhile.
         if (isNew && FileKind.Log.IsNew(Connection, _path))
         {
             _isNew = true;
-            Connection.Run($"BEGIN; {FileKind.Log.Mark} {EntryTable.Schema} {HeadTable.Schema} {CursorTable.Schema} {AddedSchema} COMMIT");
+            Connection.Run($"BEGIN; {FileKind.Log.Mark} {LogTables.Schema} COMMIT");
         }
-
-        _hasAddedTables = Connection.Number("SELECT count(*) FROM sqlite_schema WHERE name = 'running_time'") > 0;
-        _pageBytes = Connection.Number("PRAGMA page_size");
     }
 
-    /// <summary>Catches up with an earlier version's use of the file. Opening does not do it, so that it works on a full disk.</summary>
-    private void Upgrade()
+    private void CloseAndRescue()
     {
-        SqliteException.ThrowExceptionForRC(sqlite3_exec(Connection.Handle, AddedSchema), Connection.Handle);
-        _ends.RemoveOrphans();
+        var path = Connection.DataSource;
+        var isAlone = sqlite3_exec(Connection.Handle, "PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE; COMMIT") == SQLITE_OK;
+        Connection.Close();
+        if (!isAlone)
+            Warn("has filled its disk, and cannot make room while another program reads it. End that program, and restart the peer.");
+        else if (!WalRescue.TryBegin(path))
+            Warn("has filled its disk, and cannot make room by itself. Free 64 KiB, and restart the peer.");
     }
-
-    private void Apply(LogBatch batch)
-    {
-        foreach (var stream in batch.Forgotten)
-        {
-            _entries.Remove(stream);
-            _heads.Remove(stream);
-            _ends.Remove(stream);
-        }
-
-        _retention.MakeRoom(batch.Entries, batch.Forgotten.Count == 0 ? Bytes : ReadUsedBytes());
-        foreach (var entry in batch.Entries)
-            _entries.Add(entry);
-        foreach (var head in batch.Heads)
-        {
-            _heads.Save(head);
-            _ends.Save(head);
-        }
-    }
-
-    /// <summary>Returns the limits that have pushed out a cursor.</summary>
-    private HashSet<string> SaveCursors(LogBatch batch, Instant now)
-    {
-        var limits = new HashSet<string>();
-        foreach (var (key, cursor) in batch.Cursors)
-        {
-            if (_cursors.Save(key, cursor, now))
-                limits.Add($"{CursorTable.MaxCursors} cursors");
-        }
-
-        foreach (var (key, cursor) in batch.MemberCursors)
-        {
-            if (_memberCursors.Save(key, cursor))
-                limits.Add($"{MemberCursorTable.MaxCursors} cursors of other members");
-        }
-
-        if (limits.Count > 0)
-            _facts.Save(FactTable.DroppedCursor, 1);
-
-        return limits;
-    }
-
-    private long ReadUsedBytes() => (_sql["PRAGMA page_count"].Scalar() - _sql["PRAGMA freelist_count"].Scalar()) * _pageBytes;
 
     private T Use<T>(Func<T> work)
     {
@@ -220,6 +141,5 @@ internal sealed class SqliteLog : ILogStore
         }
     }
 
-    private void OnDamage(string row) =>
-        _warn($"The log file {_path} has a damaged row ({row}). It counts as missing, and is fetched from peers that have it. Check the disk.");
+    private void Warn(string predicate) => _warn($"The log file {_path} {predicate}");
 }

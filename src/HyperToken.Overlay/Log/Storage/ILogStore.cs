@@ -35,6 +35,10 @@ internal interface ILogStore : IDisposable
     /// and is left out if another one contains it. A batch may be empty. An entry's age is the time for which the store has been open
     /// since it was written, so <paramref name="now"/> may jump: a step counts for at most two minutes, and a step back not at all.
     /// </summary>
+    /// <remarks>
+    /// On a full disk, the store removes more entries, and may commit a batch in parts: forgotten streams, entries, heads, cursors. After
+    /// a failure, write the batch again. An entry that is too large for that disk fails one call, and is left out of the next.
+    /// </remarks>
     void Write(LogBatch batch, Instant now);
 }
 

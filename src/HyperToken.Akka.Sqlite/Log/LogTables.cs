@@ -1,0 +1,170 @@
+using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Log;
+using Microsoft.Data.Sqlite;
+using static SQLitePCL.raw;
+
+namespace HyperToken.Sqlite;
+
+/// <summary>The tables of an open log file, and the transactions that change them.</summary>
+internal sealed class LogTables
+{
+    public const string Schema = EntryTable.Schema + HeadTable.Schema + CursorTable.Schema + AddedSchema;
+
+    /// <summary>The tables that came after the first version of format 1. Earlier versions ignore them.</summary>
+    private const string AddedSchema = EndTable.Schema + MemberCursorTable.Schema + FactTable.Schema + RunningTimeTable.Schema;
+
+    private readonly SqliteConnection _connection;
+    private readonly Statements _sql;
+    private readonly DiskSpace _space;
+    private readonly Action<string> _warn;
+    private readonly HeadTable _heads;
+    private readonly EndTable _ends;
+    private readonly MemberCursorTable _memberCursors;
+    private readonly FactTable _facts;
+    private readonly EntryAges _ages;
+    private readonly Retention _retention;
+
+    /// <summary>False until the first commit into a file of an earlier version. Opening writes nothing, so it works on a full disk.</summary>
+    private bool _hasAddedTables;
+    private bool _hasCommitted;
+
+    /// <param name="connection">The file.</param>
+    /// <param name="sql">Its statements.</param>
+    /// <param name="space">Its room on the disk.</param>
+    /// <param name="settings">The limits.</param>
+    /// <param name="warn">Hears the rest of a sentence that begins with the file's name.</param>
+    public LogTables(SqliteConnection connection, Statements sql, DiskSpace space, LogSettings settings, Action<string> warn)
+    {
+        (_connection, _sql, _space, _warn) = (connection, sql, space, warn);
+        (Entries, _heads, _ends) = (new EntryTable(sql, OnDamage), new HeadTable(sql, OnDamage), new EndTable(sql, OnDamage));
+        (Cursors, _memberCursors) = (new CursorTable(sql, OnDamage), new MemberCursorTable(sql, OnDamage));
+        _facts = new FactTable(sql, OnDamage);
+        _ages = new EntryAges(new RunningTimeTable(sql, OnDamage), Entries, settings.KeepFor);
+        _retention = new Retention(Entries, _ages, settings);
+        _hasAddedTables = connection.Number("SELECT count(*) FROM sqlite_schema WHERE name = 'running_time'") > 0;
+        if (_hasAddedTables)
+            _ages.Load();
+
+        Bytes = space.ReadSize().Used;
+
+        // An earlier version drops cursors from a full table without leaving a note.
+        MayHaveDroppedCursors = Cursors.IsFull() || (_hasAddedTables && _facts.Read(FactTable.DroppedCursor) != 0);
+    }
+
+    public EntryTable Entries { get; }
+
+    public CursorTable Cursors { get; }
+
+    /// <inheritdoc cref="ILogStore.Bytes"/>
+    public long Bytes { get; private set; }
+
+    public bool MayHaveDroppedCursors { get; private set; }
+
+    public List<StreamHead> ReadHeads() => _heads.Read().ConvertAll(head => _hasAddedTables ? head with { End = _ends.Read(head) } : head);
+
+    public byte[]? ReadMemberCursor(MemberCursorKey key) => _hasAddedTables ? _memberCursors.Read(key) : null;
+
+    /// <summary>Commits a batch, and removes at most <paramref name="stepBytes"/> more than it adds.</summary>
+    public void Commit(LogBatch batch, Instant now, long stepBytes)
+    {
+        if (!_hasCommitted)
+            Entries.BeginIds(now);
+
+        var limits = Transact(() =>
+        {
+            if (!_hasCommitted)
+                Upgrade();
+
+            _ages.Advance(now);
+            Apply(batch, stepBytes);
+            return SaveCursors(batch, now);
+        });
+        _hasAddedTables = _hasCommitted = true;
+        foreach (var limit in limits)
+        {
+            MayHaveDroppedCursors = true;
+            _warn($"keeps at most {limit}, and has dropped the one that was saved longest ago.");
+        }
+    }
+
+    /// <summary>Removes the oldest entries in a commit of their own. Returns false if there are none.</summary>
+    public bool RemoveOldest(long bytes) => Transact(() => _retention.RemoveOldest(bytes));
+
+    /// <summary>Removes the first entries of a stream in a commit of their own. Returns false if there are none.</summary>
+    public bool RemoveFirst(StreamId stream, long count) => Transact(() => Entries.RemoveFirst(stream, count));
+
+    private T Transact<T>(Func<T> change)
+    {
+        _sql["BEGIN IMMEDIATE"].Run();
+        try
+        {
+            var result = change();
+            var (total, used) = _space.ReadSize();
+            _space.Require(total);
+            _sql["COMMIT"].Run();
+            (_space.FileBytes, Bytes) = (total, used);
+            return result;
+        }
+        catch
+        {
+            // After some failures SQLite has rolled back already, and this one fails without harm.
+            sqlite3_exec(_connection.Handle, "ROLLBACK");
+            Entries.OnRollback();
+            _ages.OnRollback();
+            _retention.OnRollback();
+            throw;
+        }
+    }
+
+    /// <summary>Catches up with an earlier version's use of the file.</summary>
+    private void Upgrade()
+    {
+        SqliteException.ThrowExceptionForRC(sqlite3_exec(_connection.Handle, AddedSchema), _connection.Handle);
+        _ends.RemoveOrphans();
+    }
+
+    private void Apply(LogBatch batch, long stepBytes)
+    {
+        foreach (var stream in batch.Forgotten)
+        {
+            Entries.Remove(stream);
+            _heads.Remove(stream);
+            _ends.Remove(stream);
+        }
+
+        _retention.MakeRoom(batch.Entries, batch.Forgotten.Count == 0 ? Bytes : _space.ReadSize().Used, stepBytes);
+        foreach (var entry in batch.Entries)
+            Entries.Add(entry);
+        foreach (var head in batch.Heads)
+        {
+            _heads.Save(head);
+            _ends.Save(head);
+        }
+    }
+
+    /// <summary>Returns the limits that have pushed out a cursor.</summary>
+    private HashSet<string> SaveCursors(LogBatch batch, Instant now)
+    {
+        var limits = new HashSet<string>();
+        foreach (var (key, cursor) in batch.Cursors)
+        {
+            if (Cursors.Save(key, cursor, now))
+                limits.Add($"{CursorTable.MaxCursors} cursors");
+        }
+
+        foreach (var (key, cursor) in batch.MemberCursors)
+        {
+            if (_memberCursors.Save(key, cursor))
+                limits.Add($"{MemberCursorTable.MaxCursors} cursors of other members");
+        }
+
+        if (limits.Count > 0)
+            _facts.Save(FactTable.DroppedCursor, 1);
+
+        return limits;
+    }
+
+    private void OnDamage(string row) =>
+        _warn($"has a damaged row ({row}). It counts as missing, and is fetched from peers that have it. Check the disk.");
+}

@@ -1,0 +1,32 @@
+using HyperToken.Overlay.Log;
+
+namespace HyperToken.Sqlite;
+
+/// <summary>Splits a batch. Heads come after entries and cursors last, so that no part speaks of a change in a later one.</summary>
+internal static class BatchParts
+{
+    public static int Count(LogBatch batch) =>
+        batch.Forgotten.Count + batch.Entries.Count + batch.Heads.Count + batch.Cursors.Count + batch.MemberCursors.Count;
+
+    public static (LogBatch First, LogBatch Second) Halve(LogBatch batch)
+    {
+        var count = Count(batch);
+        return (Slice(batch, 0, count / 2), Slice(batch, count / 2, count));
+    }
+
+    private static LogBatch Slice(LogBatch batch, int from, int to)
+    {
+        var forgotten = Next(batch.Forgotten);
+        return new LogBatch(Next(batch.Entries), Next(batch.Heads), forgotten, Next(batch.Cursors).ToDictionary())
+        {
+            MemberCursors = Next(batch.MemberCursors).ToDictionary(),
+        };
+
+        T[] Next<T>(IReadOnlyCollection<T> changes)
+        {
+            T[] part = [.. changes.Take(to).Skip(from)];
+            (from, to) = (from - changes.Count, to - changes.Count);
+            return part;
+        }
+    }
+}

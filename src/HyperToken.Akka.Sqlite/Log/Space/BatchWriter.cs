@@ -1,0 +1,140 @@
+using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Log;
+using Microsoft.Data.Sqlite;
+
+namespace HyperToken.Sqlite;
+
+/// <summary>
+/// Commits batches. On a full disk it deletes the oldest entries first, and splits a batch that is too large for the -wal file. It
+/// remembers no limit, so the file grows again as soon as there is room.
+/// </summary>
+/// <param name="tables">The file.</param>
+/// <param name="space">Its room on the disk.</param>
+/// <param name="warn">Hears the rest of a sentence that begins with the file's name.</param>
+internal sealed class BatchWriter(LogTables tables, DiskSpace space, Action<string> warn)
+{
+    /// <summary>A smaller file fails instead of deleting: it would lose each message right after accepting it.</summary>
+    private const int MinFileBytes = 512 << 10;
+
+    /// <summary>The pages that a commit may need beside its rows: for indexes, split pages and new tables.</summary>
+    private const int SlackBytes = 96 << 10;
+
+    /// <summary>More than a row needs beside its message or cursor.</summary>
+    private const int RowBytes = 256;
+
+    private static readonly TimeSpan WarnEvery = TimeSpan.FromHours(1);
+
+    /// <summary>The large entries of the last batch, if that has failed. Their publishers know that they are not stored.</summary>
+    private HashSet<(StreamId, ulong)> _refused = [];
+    private Instant? _warnedAt;
+
+    /// <summary>A deletion rewrites the pages that it touches, so it has to fit into the -wal file too.</summary>
+    private long StepBytes => space.WalBytes / 8;
+
+    /// <inheritdoc cref="ILogStore.Write"/>
+    public void Write(LogBatch batch, Instant now)
+    {
+        try
+        {
+            tables.Commit(batch, now, Retention.MaxStepBytes);
+        }
+        catch (SqliteException failure) when (space.IsCauseOf(failure))
+        {
+            WriteOnFullDisk(batch, now);
+        }
+
+        _refused.Clear();
+    }
+
+    private static bool IsLarge(LogEntry entry) => entry.Bytes.Length > DiskSpace.MinWalBytes / 4;
+
+    private void WriteOnFullDisk(LogBatch batch, Instant now)
+    {
+        try
+        {
+            foreach (var stream in batch.Forgotten)
+            {
+                do
+                    space.RewindWal();
+                while (tables.RemoveFirst(stream, count: 1 + (StepBytes / space.PageBytes)));
+            }
+
+            WriteInParts(batch, now);
+        }
+        catch (SqliteException)
+        {
+            _refused = [.. batch.Entries.Where(IsLarge).Select(entry => (entry.Stream, entry.Last))];
+            throw;
+        }
+    }
+
+    private void WriteInParts(LogBatch batch, Instant now)
+    {
+        var (bytes, canSplit) = (SizeOf(batch), BatchParts.Count(batch) > 1);
+        if ((!canSplit || bytes <= Math.Min(space.WalBytes, space.FileBytes) / 2) && TryCommit(batch, bytes, canSplit, now))
+            return;
+
+        var (first, second) = BatchParts.Halve(batch);
+        WriteInParts(first, now);
+        WriteInParts(second, now);
+    }
+
+    /// <summary>Returns false if the batch has to be split.</summary>
+    private bool TryCommit(LogBatch batch, long bytes, bool canSplit, Instant now)
+    {
+        space.RewindWal();
+        MakeRoom(bytes, now);
+        try
+        {
+            tables.Commit(batch, now, StepBytes);
+            return true;
+        }
+        catch (SqliteException failure) when ((canSplit || WouldBlock(batch)) && space.IsCauseOf(failure))
+        {
+            if (canSplit)
+                return false;
+
+            warn($"leaves out a message of {batch.Entries[0].Bytes.Length} bytes, which is too large for the full disk. Make room on it.");
+            return true;
+        }
+    }
+
+    /// <summary>Whether this is a large entry that has failed before, in a file that has room for small ones.</summary>
+    private bool WouldBlock(LogBatch batch) => batch.Entries is [var entry] && _refused.Contains((entry.Stream, entry.Last))
+        && space.WalBytes >= DiskSpace.MinWalBytes && space.FileBytes >= MinFileBytes;
+
+    private void MakeRoom(long bytes, Instant now)
+    {
+        var needed = bytes + SlackBytes;
+        if (space.TryGrow(tables.Bytes + needed) || (space.TryShrinkWal() && space.TryGrow(tables.Bytes + needed)))
+            return;
+
+        // Delete nothing for a batch that would not fit anyway.
+        if (space.FileBytes < MinFileBytes || needed > space.FileBytes * 3 / 4 || bytes + (SlackBytes / 2) > space.WalBytes)
+            return;
+
+        // The extra room lets most of the following commits succeed at once.
+        var target = space.FileBytes - needed - Math.Min(space.FileBytes / 32, Retention.MaxStepBytes);
+        while (tables.Bytes > target && tables.RemoveOldest(Math.Min(StepBytes, tables.Bytes - target)))
+        {
+            WarnOfDeleting(now);
+            space.RewindWal();
+        }
+    }
+
+    private void WarnOfDeleting(Instant now)
+    {
+        if (_warnedAt is { } last && (now - last).Duration() < WarnEvery)
+            return;
+
+        _warnedAt = now;
+        warn($"is on a full disk, so it deletes its oldest messages and keeps only {space.FileBytes >> 10} KiB, less than keep-bytes. " +
+            "Make room on the disk, or lower hypertoken.log.keep-bytes.");
+    }
+
+    /// <summary>Returns an upper estimate of the room that a batch takes. A row can waste its own size, but at most a page.</summary>
+    private long SizeOf(LogBatch batch) => (BatchParts.Count(batch) * (long)RowBytes) + batch.Entries.Select(entry => entry.Bytes.Length)
+        .Concat(batch.Cursors.Values.Concat(batch.MemberCursors.Values).Select(cursor => cursor.Length))
+        .Sum(bytes => bytes + Math.Min(bytes, space.PageBytes));
+}

@@ -1,0 +1,98 @@
+using Microsoft.Data.Sqlite;
+using static SQLitePCL.raw;
+
+namespace HyperToken.Sqlite;
+
+/// <summary>
+/// Holds the disk space that a log needs to go on when the disk is full. Even a deletion needs room in the -wal file, and only a checkpoint
+/// frees that room. So the file is allocated before a commit makes it grow, and the -wal file keeps a quarter of the space.
+/// </summary>
+internal sealed class DiskSpace
+{
+    public const int MinWalBytes = 256 << 10;
+
+    /// <summary>The -wal file is extended in steps of this size, so that most commits need not look at it.</summary>
+    private const int WalStepBytes = 64 << 10;
+
+    private readonly SqliteConnection _connection;
+    private readonly Statements _sql;
+    private readonly string _walPath;
+    private readonly long _maxWalBytes;
+    private long _reservedWalBytes;
+
+    /// <param name="connection">The file.</param>
+    /// <param name="sql">Its statements.</param>
+    /// <param name="maxWalBytes">The size of the -wal file at which SQLite runs a checkpoint.</param>
+    public DiskSpace(SqliteConnection connection, Statements sql, long maxWalBytes)
+    {
+        (_connection, _sql, _walPath) = (connection, sql, $"{connection.DataSource}-wal");
+        (_maxWalBytes, PageBytes) = (Math.Max(maxWalBytes, MinWalBytes), connection.Number("PRAGMA page_size"));
+        FileBytes = CanCheckpoint(connection) ? ReadSize().Total : 0;
+
+        // Without this room the file can still be read, and a write reports the full disk.
+        _ = TryReserveWal(FileBytes);
+    }
+
+    public long PageBytes { get; }
+
+    /// <summary>The size of the file at the last commit, free pages included. This much is allocated.</summary>
+    public long FileBytes { get; set; }
+
+    public long WalBytes => new FileInfo(_walPath).Length;
+
+    /// <summary>Allocates the pages that are only in the -wal file so far. An earlier version may have left no room for them.</summary>
+    public static bool CanCheckpoint(SqliteConnection connection)
+    {
+        var pageBytes = connection.Number("PRAGMA page_size");
+        return connection.TryAllocate(connection.Number("PRAGMA page_count") * pageBytes, pageBytes);
+    }
+
+    public (long Total, long Used) ReadSize()
+    {
+        var pages = _sql["PRAGMA page_count"].Scalar();
+        return (pages * PageBytes, (pages - _sql["PRAGMA freelist_count"].Scalar()) * PageBytes);
+    }
+
+    /// <summary>Allocates the file up to a size, after the share of the -wal file. A checkpoint gives back the part that is unused.</summary>
+    public bool TryGrow(long bytes) => bytes <= FileBytes || (TryReserveWal(bytes) && _connection.TryAllocate(bytes, PageBytes));
+
+    /// <summary>Does the same, and fails as SQLite does on a full disk.</summary>
+    public void Require(long bytes) => SqliteException.ThrowExceptionForRC(TryGrow(bytes) ? SQLITE_OK : SQLITE_FULL, db: null);
+
+    /// <summary>Whether a lack of room explains a failure. SQLite reports an exceeded quota as an I/O error.</summary>
+    public bool IsCauseOf(SqliteException failure) =>
+        failure.SqliteErrorCode is SQLITE_FULL or SQLITE_IOERR && !FileSpace.HasRoom(_walPath, MinWalBytes);
+
+    /// <summary>Runs a checkpoint, so that the next commit has the whole -wal file. Throws if a reader prevents that.</summary>
+    public void RewindWal()
+    {
+        if (_connection.Number("PRAGMA wal_checkpoint(RESTART)") != 0)
+            SqliteException.ThrowExceptionForRC(SQLITE_FULL, db: null);
+    }
+
+    /// <summary>Cuts a rewound -wal file down to its share. Returns false if it is hardly larger than that.</summary>
+    public bool TryShrinkWal()
+    {
+        var walBytes = WalBytes;
+        var share = Math.Max(WalShareOf(FileBytes), WalShareOf((FileBytes + walBytes) * 3 / 4));
+        if (walBytes <= share + WalStepBytes)
+            return false;
+
+        // SQLite applies the limit at the next commit, when no recovery can find the old frames any more. This one changes nothing.
+        _connection.Run($"PRAGMA journal_size_limit = {share}; PRAGMA user_version = {FileKind.Log.Format}");
+        _connection.Run($"PRAGMA journal_size_limit = {2 * _maxWalBytes}");
+        _reservedWalBytes = share;
+        return true;
+    }
+
+    private long WalShareOf(long fileBytes) => Math.Clamp(fileBytes / 3 / WalStepBytes * WalStepBytes, MinWalBytes, _maxWalBytes);
+
+    private bool TryReserveWal(long fileBytes)
+    {
+        var share = WalShareOf(fileBytes);
+        if (share > _reservedWalBytes && FileSpace.TryExtend(_walPath, share))
+            _reservedWalBytes = share;
+
+        return share <= _reservedWalBytes;
+    }
+}

@@ -1,0 +1,45 @@
+namespace HyperToken.Sqlite;
+
+/// <summary>
+/// Asks the disk for room by appending zeros to a -wal file, which SQLite ignores. Unlike the figure of free space, that respects quotas.
+/// Never use it on the main file: closing a handle there would release SQLite's POSIX locks.
+/// </summary>
+internal static class FileSpace
+{
+    private static readonly byte[] Zeros = new byte[64 << 10];
+
+    /// <summary>Extends a file to a length. If that fails, the file keeps the room that it got.</summary>
+    public static bool TryExtend(string path, long length)
+    {
+        using var file = Open(path);
+        return TryExtend(file, length);
+    }
+
+    /// <summary>Whether a file could grow by so much.</summary>
+    public static bool HasRoom(string path, long bytes)
+    {
+        using var file = Open(path);
+        var length = file.Length;
+        var hasRoom = TryExtend(file, length + bytes);
+        file.SetLength(length);
+        return hasRoom;
+    }
+
+    public static FileStream Open(string path) => new(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite, bufferSize: 0);
+
+    private static bool TryExtend(FileStream file, long length)
+    {
+        try
+        {
+            for (file.Position = file.Length; file.Position < length;)
+                file.Write(Zeros, 0, (int)Math.Min(Zeros.Length, length - file.Position));
+
+            return true;
+        }
+        catch (Exception failure) when (failure is IOException or ArgumentOutOfRangeException)
+        {
+            // The second one is how .NET reports a limit on the size of files. The caller reports the full disk.
+            return false;
+        }
+    }
+}
