@@ -44,7 +44,9 @@ internal static class Connections
         void Open(string lockingMode)
         {
             connection.Open();
-            connection.Run($"PRAGMA locking_mode = {lockingMode}");
+
+            // On macOS, a plain fsync leaves the data in the cache of the disk. Other systems ignore these two settings.
+            connection.Run($"PRAGMA fullfsync = ON; PRAGMA checkpoint_fullfsync = ON; PRAGMA locking_mode = {lockingMode}");
             prepare(lockingMode);
         }
     }

@@ -43,6 +43,30 @@ public sealed class SmallDiskTests : LogPeerTest
         Assert.Contains("less than keep-bytes", Assert.Single(Warnings));
     }
 
+    [SmallDiskTheory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void No_write_should_fail_with_mixed_sizes_many_streams_and_another_program_that_comes_and_goes(int seed)
+    {
+        using var disk = new SmallDisk(PathOf("disk"));
+        using var log = Open(Log);
+        var random = new Random(seed);
+        Append(log, 1 << 20);
+        for (var step = 0; step < 300; step++)
+        {
+            if (random.Next(10) == 0)
+                (random.Next(2) == 0 ? disk.Fill : (Action)disk.Free)();
+
+            var bytes = random.GetItems([30, 300, 4200, 9000, 100_000], 1)[0];
+            var entries = Enumerable.Range(0, random.Next(1, bytes < 1000 ? 300 : 9))
+                .Select(_ => Entry(++_last, bytes) with { Stream = new(7, (ulong)random.Next(200)) }).ToArray();
+            log.Write(Nothing with { Entries = entries }, Second(step));
+            Assert.Equal(_last, Numbers(log, entries[^1].Stream)[^1]);
+        }
+
+        AssertIsSound(log);
+    }
+
     [SmallDiskFact]
     public void A_log_should_keep_its_size_while_another_program_fills_the_disk_and_grow_afterwards()
     {
