@@ -61,7 +61,7 @@ internal static class Connections
             : !File.Exists(connection.DataSource);
     }
 
-    /// <summary>Allocates disk space for the file up to a size. Returns false if the disk refuses, and true if the library cannot ask.</summary>
+    /// <summary>Allocates the file up to a size. Returns false if the disk refuses, and true if the library cannot ask.</summary>
     public static bool TryAllocate(this SqliteConnection connection, long bytes, long pageBytes)
     {
         // SQLite ignores the hint for a file without a chunk size.

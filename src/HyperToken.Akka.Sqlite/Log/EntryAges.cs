@@ -33,7 +33,7 @@ internal sealed class EntryAges(RunningTimeTable table, EntryTable entries, Time
         _marks.RemoveAll(mark => entries.ReadChecksum(mark.LastId) != mark.Checksum);
     }
 
-    /// <summary>Call it before a transaction changes entries. Then the marks name only committed rows, and stay true after a rollback.</summary>
+    /// <summary>Call it before a transaction changes entries, so that the marks name only committed rows.</summary>
     public void Advance(Instant now)
     {
         var isFirst = _lastWrite is null;

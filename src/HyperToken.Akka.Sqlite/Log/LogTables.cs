@@ -25,7 +25,7 @@ internal sealed class LogTables
     private readonly EntryAges _ages;
     private readonly Retention _retention;
 
-    /// <summary>False until the first commit into a file of an earlier version. Opening writes nothing, so it works on a full disk.</summary>
+    /// <summary>An older file gets them with its first commit, so that it also opens on a full disk.</summary>
     private bool _hasAddedTables;
     private bool _hasCommitted;
 

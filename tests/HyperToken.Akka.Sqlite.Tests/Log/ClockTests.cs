@@ -1,4 +1,3 @@
-using HyperToken.Overlay;
 using HyperToken.Overlay.Log;
 
 namespace HyperToken.Sqlite.Tests;

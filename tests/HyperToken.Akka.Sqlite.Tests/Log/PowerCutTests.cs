@@ -76,11 +76,11 @@ public sealed class PowerCutTests(ITestOutputHelper output) : LogPeerTest
     private async Task<bool> TryRunPeerAsync(string path, bool sync, VolatileDisk disk, bool isLarge)
     {
         var settings = Actors.HyperToken().Settings;
-        var options = new PeerOptions { Settings = settings with { Log = settings.Log with { Path = path, Sync = sync, KeepBytes = KeepBytes } } };
+        settings = settings with { Log = settings.Log with { Path = path, Sync = sync, KeepBytes = KeepBytes } };
         HyperTokenPeer peer;
         try
         {
-            peer = await Actors.HyperToken().StartPeerAsync(options);
+            peer = await Actors.HyperToken().StartPeerAsync(new PeerOptions { Settings = settings });
         }
         catch (LogFileException) when (disk.IsCut)
         {
@@ -96,8 +96,8 @@ public sealed class PowerCutTests(ITestOutputHelper output) : LogPeerTest
             Func<string, Task> publish = round % 2 == 0
                 ? text => topics.PublishAsync("orders", text)
                 : text => peer.BroadcastAsync("line", Encoding.UTF8.GetBytes(text));
-            var calls = Enumerable.Range(0, isLarge ? 1 : sizes.Next(1, 12))
-                .Select(_ => (Number: ++_lastNumber, Call: publish($"<<{_lastNumber}>>".PadRight(isLarge ? LargeBytes : sizes.Next(3000)))));
+            var calls = Enumerable.Range(0, isLarge ? 1 : sizes.Next(1, 12)).Select(_ => ++_lastNumber)
+                .Select(number => (number, publish($"<<{number}>>".PadRight(isLarge ? LargeBytes : sizes.Next(3000)))));
             foreach (var (number, call) in calls.ToArray())
                 await RecordAsync(number, call, disk);
         }

@@ -16,7 +16,7 @@ internal sealed class VolatileDisk : IDisposable
 
     /// <param name="folder">A new folder.</param>
     /// <param name="files">Its files at the start.</param>
-    /// <param name="cutsBefore">Gets the name of a file that is about to be changed or synced, and says whether the power fails now.</param>
+    /// <param name="cutsBefore">Says whether the power fails before this change or sync of the named file.</param>
     public VolatileDisk(string folder, Dictionary<string, byte[]> files, Func<string, bool> cutsBefore)
     {
         (_folder, _cutsBefore) = (folder, cutsBefore);

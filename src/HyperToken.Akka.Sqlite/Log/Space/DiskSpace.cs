@@ -53,7 +53,7 @@ internal sealed class DiskSpace
         return (pages * PageBytes, (pages - _sql["PRAGMA freelist_count"].Scalar()) * PageBytes);
     }
 
-    /// <summary>Allocates the file up to a size, after the share of the -wal file. A checkpoint gives back the part that is unused.</summary>
+    /// <summary>Allocates the file up to a size, after the share of the -wal file. A checkpoint gives back the unused part.</summary>
     public bool TryGrow(long bytes) => bytes <= FileBytes || (TryReserveWal(bytes) && _connection.TryAllocate(bytes, PageBytes));
 
     /// <summary>Does the same, and fails as SQLite does on a full disk.</summary>

@@ -57,7 +57,8 @@ internal sealed record LogBatch(
 
 /// <summary>The stored part of a <see cref="LogStream"/>, which explains the fields.</summary>
 internal sealed record StreamHead(
-    StreamId Stream, PeerId? Publisher, ulong Last, Instant FirstAt, Instant LastAt, Instant ForgetAt, ulong Filled, bool IsOwn, bool IsSigned)
+    StreamId Stream, PeerId? Publisher, ulong Last, Instant FirstAt, Instant LastAt, Instant ForgetAt, ulong Filled,
+    bool IsOwn, bool IsSigned)
 {
     /// <summary>It holds only for this <see cref="Last"/>.</summary>
     public StreamEnd End { get; init; }
