@@ -23,7 +23,9 @@ internal sealed class CursorTable(Statements sql, Action<string> onDamage)
 
     private const string OfKey = "WHERE topic = ?1 AND name = ?2";
 
-    public bool IsFull() => sql["SELECT count(*) FROM cursors"].Scalar() >= MaxCursors;
+    public bool IsEmpty() => Count() == 0;
+
+    public bool IsFull() => Count() >= MaxCursors;
 
     /// <inheritdoc cref="ILogStore.ReadCursor"/>
     public byte[]? Read(SubscriptionKey key)
@@ -53,6 +55,8 @@ internal sealed class CursorTable(Statements sql, Action<string> onDamage)
 
         int Run(string text) => For(key, text).With(now).With(Checksum.Of(cursor)).With(cursor).Run();
     }
+
+    private long Count() => sql["SELECT count(*) FROM cursors"].Scalar();
 
     private Statement For(SubscriptionKey key, string text) => sql[text].With(key.Topic).With(key.Name);
 }

@@ -19,8 +19,8 @@ internal sealed class SqliteLog : ILogStore
     private readonly Statements _sql;
     private readonly LogTables _tables;
     private readonly BatchWriter _writer;
+    private readonly bool _hadCursors;
     private WriterLock? _lock;
-    private bool _isNew;
 
     /// <summary>Opens a file, which is created if it does not exist.</summary>
     /// <param name="settings">The path and the limits.</param>
@@ -46,6 +46,7 @@ internal sealed class SqliteLog : ILogStore
             var space = new DiskSpace(Connection, _sql, _walBytes);
             _tables = new LogTables(Connection, _sql, space, settings, Warn);
             _writer = new BatchWriter(_tables, space, Warn);
+            _hadCursors = !_tables.Cursors.IsEmpty();
         }
         catch (Exception failure)
         {
@@ -56,7 +57,7 @@ internal sealed class SqliteLog : ILogStore
 
     public long Bytes => _tables.Bytes;
 
-    public bool KnowsAllCursors => !_isNew && !_tables.MayHaveDroppedCursors;
+    public bool KnowsAllCursors => _hadCursors && !_tables.MayHaveDroppedCursors;
 
     internal SqliteConnection Connection { get; }
 
@@ -110,10 +111,7 @@ internal sealed class SqliteLog : ILogStore
 
         // The peer that held the lock may have created the tables meanwhile.
         if (isNew && FileKind.Log.IsNew(Connection, _path))
-        {
-            _isNew = true;
             Connection.Run($"BEGIN; {FileKind.Log.Mark} {LogTables.Schema} COMMIT");
-        }
     }
 
     private void CloseAndRescue()

@@ -43,7 +43,7 @@ internal sealed class Exceptions(ServiceHistory history, SubscriptionKind kind)
         if (kind == SubscriptionKind.Named)
             return runs.Count > 0 && runs[^1].At + history.SettleTime < runs[^1].Process.EndedAt && MustFindLastSave(runs[^1].Process, next, at);
 
-        return _anew is [.., var (creator, createdAt)] && !next.IsTroubled(next.StartedAt + (history.SettleTime / 4), at)
+        return _anew is [.., var (creator, createdAt)] && !history.IsTroubledSinceStart(next, Instant.Zero, at)
             && creator.IsCalm(createdAt, createdAt + history.SettleTime) && history.Processes.Exists(keeper => keeper.IsCalm(createdAt, at));
     }
 
@@ -54,7 +54,7 @@ internal sealed class Exceptions(ServiceHistory history, SubscriptionKind kind)
             return true;
 
         var end = Instant.Min(Instant.Min(last.StoppingAt, last.EndedAt), at);
-        if (!SharesCursors || last.IsTroubled(end + -history.SettleTime, Instant.Min(last.EndedAt, at)) || next.IsTroubled(next.StartedAt + (history.SettleTime / 4), at))
+        if (!SharesCursors || last.IsTroubled(end + -history.SettleTime, Instant.Min(last.EndedAt, at)) || history.IsTroubledSinceStart(next, Instant.Zero, at))
             return false;
 
         var keepers = history.Processes.Count(keeper => keeper != last && keeper.IsCalm(end + -history.SettleTime, at));
@@ -148,7 +148,7 @@ internal sealed class Exceptions(ServiceHistory history, SubscriptionKind kind)
                 (isRecent && holder.Process == process && holder.At + history.SettleTime < at)
                 || (process.File is not null && holder.Process.File == process.File && holder.Process.IsCalm(holder.At, holder.At + CommitTime))))
             || (isRecent && history.IsCluster && message.Publisher.Node != subscriber.Node && history.IsOnlyRolling(message.At, at, subscriber.Node)
-                && !subscriber.IsTroubled(subscriber.StartedAt + (history.SettleTime / 4), at));
+                && !history.IsTroubledSinceStart(subscriber, Instant.Zero, at));
     }
 
     private Instant? AnewBetween(Instant after, Instant until) =>

@@ -10,23 +10,23 @@ internal sealed class MemoryStore : ILogStore
     private readonly Dictionary<StreamId, (StreamHead Head, EntryIndex Entries)> _streams = [];
     private readonly Dictionary<SubscriptionKey, byte[]> _cursors = [];
     private readonly Dictionary<MemberCursorKey, byte[]> _memberCursors = [];
-    private int _openings;
+    private bool _hadCursors;
 
     public bool IsFull { get; set; }
 
     public bool IsUnreadable { get; set; }
 
-    public bool KnowsAllCursors => _openings > 1;
+    public bool KnowsAllCursors => _hadCursors;
 
     public long Bytes => _streams.Values.SelectMany(stream => stream.Entries.From(0)).Sum(entry => (long)entry.Bytes.Length);
 
     /// <summary>Notes that another process uses the file.</summary>
-    public void Open() => _openings++;
+    public void Open() => _hadCursors = _cursors.Count > 0;
 
     /// <summary>Returns a backup of the file.</summary>
     public MemoryStore Copy()
     {
-        var copy = new MemoryStore { _openings = _openings };
+        var copy = new MemoryStore();
         var entries = _streams.Values.SelectMany(stream => stream.Entries.From(0));
         copy.Write(new LogBatch([.. entries], ReadHeads(), Forgotten: [], _cursors) { MemberCursors = _memberCursors }, Instant.Zero);
         return copy;

@@ -120,7 +120,7 @@ internal sealed class SubscriberLife(Service service, NodeLife life, SimulatedSu
         subscriber.Gaps.Add(gap);
         var publisher = gap.Publisher is { } id ? service.Lives.GetValueOrDefault(id)?.History : null;
         service.Note(life.History, $"{checker.Kind} hears of {gap} of {publisher}");
-        checker.OnGap(life.History, new GapHistory(publisher, gap.Count) { First = gap.First }, service.Now);
+        checker.OnGap(life.History, new GapHistory(publisher, gap.Count) { First = publisher is null ? 0 : gap.First }, service.Now);
     });
 
     private void OnBegun(Instant since)

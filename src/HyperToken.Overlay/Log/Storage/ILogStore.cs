@@ -10,7 +10,8 @@ internal interface ILogStore : IDisposable
     /// <summary>The size of the content. It is known without a read.</summary>
     long Bytes { get; }
 
-    /// <summary>Whether the store existed before this process opened it, and has never dropped a cursor for lack of room.</summary>
+    /// <summary>Whether the store held a cursor of this node when it was opened, and has never dropped one for lack of room.</summary>
+    /// <remarks>A store without cursors may have replaced a lost one, even if an earlier process has opened it.</remarks>
     bool KnowsAllCursors { get; }
 
     IReadOnlyList<StreamHead> ReadHeads();
