@@ -13,7 +13,8 @@ internal sealed class AkkaCluster(ActorSystem system) : ICluster
     public string Self => _cluster.SelfAddress.ToString();
 
     public void ReportMembersTo(IActorRef peer) =>
-        ((ExtendedActorSystem)system).SystemActorOf(Props.Create<MemberWatcher>(peer).WithDeploy(Deploy.Local), $"hypertoken-members-{peer.Path.Uid}");
+        ((ExtendedActorSystem)system).SystemActorOf(
+            Props.Create<MemberWatcher>(peer).WithDeploy(Deploy.Local), $"hypertoken-members-{peer.Path.Uid}");
 
     public string? NodeIn(string peerAddress) => MemberAddress.NodeIn(peerAddress)?.ToString();
 }

@@ -45,13 +45,17 @@ internal sealed class MemberWatcher(IActorRef peer) : UntypedActor
         TellPeer();
     }
 
-    /// <summary>A new node learns the members one by one, and the leader last. A downed one sees them all go, although they still run.</summary>
+    /// <summary>
+    /// A new node learns the members one by one, and the leader last. A downed one sees them all go, although they still run.
+    /// </summary>
     private void TellPeer()
     {
-        if (!_hasLeader || _members.GetValueOrDefault(_cluster.SelfUniqueAddress) is null or { Status: MemberStatus.Down } || _cluster.IsTerminated)
+        if (!_hasLeader || _members.GetValueOrDefault(_cluster.SelfUniqueAddress) is null or { Status: MemberStatus.Down }
+            || _cluster.IsTerminated)
             return;
 
-        string[] others = [.. _members.Keys.Where(member => member.Address != _cluster.SelfAddress).Select(member => member.Address.ToString()).Order()];
+        string[] others =
+            [.. _members.Keys.Where(member => member.Address != _cluster.SelfAddress).Select(member => member.Address.ToString()).Order()];
         if (_told?.SequenceEqual(others) != true)
             peer.Tell(new NodeMessage(new MembersChanged(_told = others)), ActorRefs.NoSender);
     }

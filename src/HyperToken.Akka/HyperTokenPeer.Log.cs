@@ -55,10 +55,13 @@ public sealed partial class HyperTokenPeer
 
     /// <summary>Ends all groups and named subscriptions in order, while the links can still carry their cursors.</summary>
     internal Task StopSubscriptionsAsync() => Task.WhenAll(
-        _memory.Topics is { } topics ? AskUnlessStoppedAsync(topics.Actor, new LeaveGroups(), NamedSubscription.StopLimit) : Task.CompletedTask,
+        _memory.Topics is { } topics
+            ? AskUnlessStoppedAsync(topics.Actor, new LeaveGroups(), NamedSubscription.StopLimit)
+            : Task.CompletedTask,
         Log.IsStarted ? StopSubscriptionsAsync(new StopSubscriptions(Key: null)) : Task.CompletedTask);
 
-    internal Task StopSubscriptionsAsync(StopSubscriptions which) => AskUnlessStoppedAsync(Actor, new LogRequest(which), NamedSubscription.StopLimit);
+    internal Task StopSubscriptionsAsync(StopSubscriptions which) =>
+        AskUnlessStoppedAsync(Actor, new LogRequest(which), NamedSubscription.StopLimit);
 
     /// <summary>Sends a request for the log or the topics and awaits its answer, unless they have stopped with their peer.</summary>
     internal async Task AskUnlessStoppedAsync(IActorRef actor, NodeSignal request, TimeSpan extraWait = default)

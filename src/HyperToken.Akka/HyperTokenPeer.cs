@@ -28,7 +28,8 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     private Task _leaving = Task.CompletedTask;
 
     internal HyperTokenPeer(
-        Contact contact, KeyPair? keys, IActorRef actor, HyperTokenExtension extension, HyperTokenSettings settings, PeerMemory memory, LogHandle log)
+        Contact contact, KeyPair? keys, IActorRef actor, HyperTokenExtension extension, HyperTokenSettings settings,
+        PeerMemory memory, LogHandle log)
     {
         Contact = contact;
         Keys = keys;

@@ -89,7 +89,8 @@ internal sealed class Mediator(Task<ClusterPeer> starting, DistributedPubSubSett
                 Await(RouteAsync(send, send.ExcludeSelf ? TopicRoute.OtherNodesActors : TopicRoute.AllActors, send.Path, sender));
                 break;
             case Subscribe subscribe:
-                var request = new AddSubscriber(RegistrationOf(subscribe.Topic, subscribe.Group), new HostRef(subscribe.Ref)) { StartsRouter = true };
+                var request =
+                    new AddSubscriber(RegistrationOf(subscribe.Topic, subscribe.Group), new HostRef(subscribe.Ref)) { StartsRouter = true };
                 _topics.Actor.Tell(new TopicHost.AcknowledgedRequest(request, new SubscribeAck(subscribe), sender, Self));
                 _original.Tell(subscribe, ActorRefs.Nobody);
                 break;
@@ -167,7 +168,8 @@ internal sealed class Mediator(Task<ClusterPeer> starting, DistributedPubSubSett
             ActorTaskScheduler.RunTask(() => _open.ElementAt(_open.Count / 2));
     }
 
-    private async Task<CurrentTopics> ListTopicsAsync() => new((await _topics.ListenersAsync(new ListListeners(Topic: null)).ConfigureAwait(false))
+    private async Task<CurrentTopics> ListTopicsAsync() =>
+        new((await _topics.ListenersAsync(new ListListeners(Topic: null)).ConfigureAwait(false))
         .Select(each => each.Registration).Where(each => each.Kind is RegistrationKind.Topic or RegistrationKind.Queue).Select(each => each.Name).ToImmutableHashSet());
 
     /// <summary>Akka.NET counts only the subscribers of this node.</summary>

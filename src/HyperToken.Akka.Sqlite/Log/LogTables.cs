@@ -17,7 +17,7 @@ internal sealed class LogTables
     private readonly SqliteConnection _connection;
     private readonly Statements _sql;
     private readonly DiskSpace _space;
-    private readonly Action<string> _warn;
+    private readonly StoreWarning _warn;
     private readonly HeadTable _heads;
     private readonly EndTable _ends;
     private readonly MemberCursorTable _memberCursors;
@@ -34,7 +34,7 @@ internal sealed class LogTables
     /// <param name="space">Its room on the disk.</param>
     /// <param name="settings">The limits.</param>
     /// <param name="warn">Hears the rest of a sentence that begins with the file's name.</param>
-    public LogTables(SqliteConnection connection, Statements sql, DiskSpace space, LogSettings settings, Action<string> warn)
+    public LogTables(SqliteConnection connection, Statements sql, DiskSpace space, LogSettings settings, StoreWarning warn)
     {
         (_connection, _sql, _space, _warn) = (connection, sql, space, warn);
         (Entries, _heads, _ends) = (new EntryTable(sql, OnDamage), new HeadTable(sql, OnDamage), new EndTable(sql, OnDamage));
@@ -84,7 +84,7 @@ internal sealed class LogTables
         foreach (var limit in limits)
         {
             MayHaveDroppedCursors = true;
-            _warn($"keeps at most {limit}, and has dropped the one that was saved longest ago.");
+            _warn("cursor dropped", $"keeps at most {limit}, and has dropped the one that was saved longest ago.");
         }
     }
 
@@ -166,5 +166,5 @@ internal sealed class LogTables
     }
 
     private void OnDamage(string row) =>
-        _warn($"has a damaged row ({row}). It counts as missing, and is fetched from peers that have it. Check the disk.");
+        _warn("damaged", $"has a damaged row ({row}). It counts as missing, and is fetched from peers that have it. Check the disk.");
 }

@@ -14,7 +14,7 @@ internal sealed class SqliteLog : ILogStore
     private const long MaxWalBytes = 8 << 20;
 
     private readonly string _path;
-    private readonly Action<string> _warn;
+    private readonly StoreWarning _warn;
     private readonly long _walBytes;
     private readonly Statements _sql;
     private readonly LogTables _tables;
@@ -26,7 +26,7 @@ internal sealed class SqliteLog : ILogStore
     /// <param name="settings">The path and the limits.</param>
     /// <param name="warn">Hears of trouble that the store has overcome.</param>
     /// <exception cref="LogFileException">The file cannot be used.</exception>
-    public SqliteLog(LogSettings settings, Action<string> warn)
+    public SqliteLog(LogSettings settings, StoreWarning warn)
     {
         (_path, _warn, _walBytes) = (Path.GetFullPath(settings.Path!), warn, Math.Min(settings.KeepBytes / 4, MaxWalBytes));
         Connection = Connections.To(_path);
@@ -41,7 +41,7 @@ internal sealed class SqliteLog : ILogStore
             }
 
             if (!isShared)
-                warn($"Other programs cannot read the log file {_path} while this peer runs: the disk is full, or offers no shared memory.");
+                Warn("not shared", "cannot be read by other programs while this peer runs: the disk is full, or offers no shared memory.");
 
             var space = new DiskSpace(Connection, _sql, _walBytes);
             _tables = new LogTables(Connection, _sql, space, settings, Warn);
@@ -120,9 +120,9 @@ internal sealed class SqliteLog : ILogStore
         var isAlone = sqlite3_exec(Connection.Handle, "PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE; COMMIT") == SQLITE_OK;
         Connection.Close();
         if (!isAlone)
-            Warn("has filled its disk, and cannot make room while another program reads it. End that program, and restart the peer.");
+            Warn("stuck", "has filled its disk, and cannot make room while another program reads it. End that one, and restart the peer.");
         else if (!WalRescue.TryBegin(path))
-            Warn("has filled its disk, and cannot make room by itself. Free 64 KiB, and restart the peer.");
+            Warn("stuck", "has filled its disk, and cannot make room by itself. Free 64 KiB, and restart the peer.");
     }
 
     private T Use<T>(Func<T> work)
@@ -139,5 +139,5 @@ internal sealed class SqliteLog : ILogStore
         }
     }
 
-    private void Warn(string predicate) => _warn($"The log file {_path} {predicate}");
+    private void Warn(string kind, string predicate) => _warn(kind, $"The log file {_path} {predicate}");
 }

@@ -159,7 +159,9 @@ internal sealed class NodeParts
         SendSignals();
     }
 
-    /// <summary>Sends the signals so far. Call it before a publisher hears of its success, so that its next request cannot overtake them.</summary>
+    /// <summary>
+    /// Sends the signals so far. Call it before a publisher hears of its success, so that its next request cannot overtake them.
+    /// </summary>
     public void SendSignals()
     {
         FlushHeard();

@@ -51,7 +51,9 @@ internal sealed record NodeMessage(NodeSignal Signal) : IDeadLetterSuppression, 
 {
     /// <summary>Returns the signal. If it is a request, the sender becomes its caller.</summary>
     public NodeSignal From(IActorRef sender) =>
-        Signal is NodeRequest request && !sender.IsNobody() && sender is not DeadLetterActorRef ? request with { Caller = new HostRef(sender) } : Signal;
+        Signal is NodeRequest request && !sender.IsNobody() && sender is not DeadLetterActorRef
+            ? request with { Caller = new HostRef(sender) }
+            : Signal;
 }
 
 /// <summary>Introduces the log and the topics of a node to each other.</summary>

@@ -194,7 +194,8 @@ public sealed class NetworkStatus
     {
         var report = await _peer.InspectAsync().ConfigureAwait(false);
         var listeners = _peer.Memory.Topics is { Actor: var actor }
-            ? await _peer.AskAsync<ListenerInfo[]>(actor, new NodeMessage(new ListListeners(Topic: null, IsOfThisNode: true))).ConfigureAwait(false)
+            ? await _peer.AskAsync<ListenerInfo[]>(actor, new NodeMessage(new ListListeners(Topic: null, IsOfThisNode: true)))
+                .ConfigureAwait(false)
             : [];
         var topics = listeners.Where(each => each.Registration.Kind != RegistrationKind.Actor)
             .AggregateBy(each => each.Registration.Name, 0, (sum, each) => sum + each.Count).OrderByDescending(topic => topic.Value).ToArray();

@@ -16,13 +16,16 @@ public abstract class Confirmable : INoSerializationVerificationNeeded
     private readonly Action _confirm;
     private volatile bool _isMarked;
 
-    private protected Confirmable(object message, bool mayBeRepeated, Action confirm) => (Message, _isMarked, _confirm) = (message, mayBeRepeated, confirm);
+    private protected Confirmable(object message, bool mayBeRepeated, Action confirm) =>
+        (Message, _isMarked, _confirm) = (message, mayBeRepeated, confirm);
 
     /// <summary>The message.</summary>
     public object Message { get; }
 
     /// <summary>Whether the subscription may have delivered it before, or to somebody else. If not, it is new.</summary>
-    /// <remarks>In a group this can turn true while the message waits or is handled, so read it right before the work that must not repeat.</remarks>
+    /// <remarks>
+    /// In a group this can turn true while the message waits or is handled, so read it right before the work that must not repeat.
+    /// </remarks>
     public bool MayBeRepeated => _isMarked || (HasLeaseEnded?.Invoke() == true && (_isMarked = true));
 
     /// <summary>Says whether another member of a group may have been given the message by now. Null outside a group.</summary>

@@ -9,7 +9,9 @@ using HyperToken.Topics;
 
 namespace HyperToken.Log;
 
-/// <summary>Opens a peer's log file and starts the log's actor, which owns the file from then on. Any thread may read its properties.</summary>
+/// <summary>
+/// Opens a peer's log file and starts the log's actor, which owns the file from then on. Any thread may read its properties.
+/// </summary>
 internal sealed class LogHandle(HyperTokenExtension extension, Contact self, HyperTokenSettings settings, ICluster? cluster)
 {
     /// <summary>A commit blocks until the disk has it, so a log with a file gets a thread of its own.</summary>
@@ -41,7 +43,7 @@ internal sealed class LogHandle(HyperTokenExtension extension, Contact self, Hyp
     /// <exception cref="LogFileException">The file cannot be used.</exception>
     public void OpenFile()
     {
-        var store = LogFiles.Open(Settings, message => extension.Limits.WarnOf($"log file {KindOf(message)}", message));
+        var store = LogFiles.Open(Settings, (kind, text) => extension.Limits.WarnOf($"log file {kind}", text));
         try
         {
             _opened = NewHost(store);
@@ -65,13 +67,11 @@ internal sealed class LogHandle(HyperTokenExtension extension, Contact self, Hyp
     {
         var host = Interlocked.Exchange(ref _opened, null) ?? NewHost(store: null);
         host.Outbox.Add(NodePart.Peer, peer);
-        var actor = ComponentActor.Start(host, extension.System, $"log-{self.Id.ShortId}", HasFile ? FileDispatcher : HyperTokenSettings.Dispatcher);
+        var actor = ComponentActor.Start(
+            host, extension.System, $"log-{self.Id.ShortId}", HasFile ? FileDispatcher : HyperTokenSettings.Dispatcher);
         _isStarted = true;
         return actor;
     }
-
-    /// <summary>The store's warnings differ in their last words, after the path and the figures. One kind must not hide another.</summary>
-    private static string KindOf(string warning) => string.Concat(warning.Where(char.IsLetter).TakeLast(16));
 
     private LogHost NewHost(ILogStore? store) => new(extension, settings.AskTimeout, store, _closed, output =>
         new LogContext(self, IsMember: cluster is not null, Settings, settings.Peer, output)

@@ -11,7 +11,9 @@ using HyperToken.Peers;
 
 namespace HyperToken.Log;
 
-/// <summary>Owns a peer's <see cref="LogComponent"/> and its file, and passes the messages of named subscriptions to their subscribers.</summary>
+/// <summary>
+/// Owns a peer's <see cref="LogComponent"/> and its file, and passes the messages of named subscriptions to their subscribers.
+/// </summary>
 internal sealed class LogHost : ComponentHost
 {
     private readonly TimeSpan _askTimeout;
@@ -29,7 +31,9 @@ internal sealed class LogHost : ComponentHost
     /// <param name="store">The file, or null.</param>
     /// <param name="closed">Is completed when the file is released.</param>
     /// <param name="contextOf">Makes the log's context around its output.</param>
-    public LogHost(HyperTokenExtension extension, TimeSpan askTimeout, ILogStore? store, TaskCompletionSource closed, Func<INodeOutput, LogContext> contextOf)
+    public LogHost(
+        HyperTokenExtension extension, TimeSpan askTimeout, ILogStore? store, TaskCompletionSource closed,
+        Func<INodeOutput, LogContext> contextOf)
         : base(extension, "log")
     {
         (_askTimeout, _store, _closed) = (askTimeout, store, closed);
@@ -123,8 +127,8 @@ internal sealed class LogHost : ComponentHost
         if (sought.Origin == SubscriptionOrigin.NewOrLost && (_keepsCursors || key.IsGroup))
         {
             log.Warning(
-                "{Subject} has no earlier cursor, and begins anew. That is right at its first start. Otherwise its cursor is lost, as when " +
-                "all nodes without a file stop at once, and it misses the messages since then unless a node with a copy returns",
+                "{Subject} has no earlier cursor, and begins anew. That is right at its first start. Otherwise its cursor is lost, " +
+                "as when all nodes without a file stop at once, and it misses the messages since then unless a node with a copy returns",
                 subject);
             return;
         }
@@ -143,7 +147,9 @@ internal sealed class LogHost : ComponentHost
             return;
 
         _ = Peer.Ask<Contact>(new TransportActor.Introduce(node), _askTimeout).PipeTo(
-            Actor.Self, success: contact => new Dialled(node, contact, Failure: null), failure: cause => new Dialled(node, Contact: null, cause));
+            Actor.Self,
+            success: contact => new Dialled(node, contact, Failure: null),
+            failure: cause => new Dialled(node, Contact: null, cause));
     }
 
     private void OnDialled(Dialled dialled, Instant now)
@@ -154,8 +160,10 @@ internal sealed class LogHost : ComponentHost
         else if (dialled.Failure?.GetBaseException() is DialException { IsVacant: true })
             _log.Handle(new MemberVacant(dialled.Node), now);
         else
-            Logging.GetLogger(Extension.System, this).Debug("The log cannot reach the member {Node}: {Cause}", dialled.Node, dialled.Failure?.Message);
+            Logging.GetLogger(Extension.System, this).Debug(
+                "The log cannot reach the member {Node}: {Cause}", dialled.Node, dialled.Failure?.Message);
     }
 
-    private sealed record Dialled(string Node, Contact? Contact, Exception? Failure) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
+    private sealed record Dialled(string Node, Contact? Contact, Exception? Failure)
+        : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 }

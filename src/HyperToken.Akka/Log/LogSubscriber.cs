@@ -50,7 +50,8 @@ internal sealed class LogSubscriber(HyperTokenPeer peer, TopicsHandle? topics, S
         }
 
         var clock = peer.Extension.Clock;
-        var request = new StartSubscription(key, new HostRef(this), clock.Now, Ago: clock.Calendar.GetUtcNow() - start.Time ?? TimeSpan.Zero);
+        var request = new StartSubscription(
+            key, new HostRef(this), clock.Now, Ago: clock.Calendar.GetUtcNow() - start.Time ?? TimeSpan.Zero);
         if (topics is not null)
             _registered = peer.AskUnlessStoppedAsync(topics.Actor, new AddSubscriber(Registration, new HostRef(this)));
 
@@ -97,7 +98,9 @@ internal sealed class LogSubscriber(HyperTokenPeer peer, TopicsHandle? topics, S
     private void Deliver(MessageDelivered delivered, IActorRef log)
     {
         var (message, receipt) = (delivered.Message, new Receipt(key, delivered.Delivery, log));
-        var read = topics is null ? (message, ActorRefs.NoSender) : TopicMessage.TryRead(message) is { } written ? topics.Reader.Read(written) : null;
+        var read = topics is null
+            ? (message, ActorRefs.NoSender)
+            : TopicMessage.TryRead(message) is { } written ? topics.Reader.Read(written) : null;
         if (read is not var (content, sender))
         {
             actor.Tell(new SubscriptionGap(key.Topic, key.Name, message.Origin, Count: 1) { IsUnreadable = true }, ActorRefs.NoSender);
@@ -128,7 +131,8 @@ internal sealed class LogSubscriber(HyperTokenPeer peer, TopicsHandle? topics, S
     {
         public void Confirm() => Settle(DeliveryOutcome.Confirmed);
 
-        public void Settle(DeliveryOutcome outcome) => log.Tell(new NodeMessage(new DeliverySettled(key, delivery, outcome)), ActorRefs.NoSender);
+        public void Settle(DeliveryOutcome outcome) =>
+            log.Tell(new NodeMessage(new DeliverySettled(key, delivery, outcome)), ActorRefs.NoSender);
     }
 
     /// <summary>A message in the buffer of a stream's source.</summary>

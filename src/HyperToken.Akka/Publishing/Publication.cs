@@ -21,7 +21,9 @@ internal abstract class Publication(string type, ReadOnlyMemory<byte> payload)
     /// </summary>
     public bool IsPatient { get; set; }
 
-    /// <summary>The signal that the topics get once the message is published, in order with the broadcasts that arrive from others.</summary>
+    /// <summary>
+    /// The signal that the topics get once the message is published, in order with the broadcasts that arrive from others.
+    /// </summary>
     public NodeSignal? Echo { get; set; }
 
     /// <summary>How many log files the caller waits for, and how long. If null, it waits only for this peer's own, if there is one.</summary>

@@ -44,7 +44,8 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
     public Instant NextDeadline => _lastNotice is PackStream.Demand ? peer.PackDueAt : Instant.Never;
 
     private bool HasRoom =>
-        peer.OwnUnacknowledged < blueprint.Settings.Publish.MaxUnacknowledged && peer.HasRoomToPack && _parts.Log?.Gateway.MayPublish != false;
+        peer.OwnUnacknowledged < blueprint.Settings.Publish.MaxUnacknowledged && peer.HasRoomToPack
+            && _parts.Log?.Gateway.MayPublish != false;
 
     public void QueueFilled() => _isQueueEmpty = false;
 

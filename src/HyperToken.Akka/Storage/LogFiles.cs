@@ -11,7 +11,7 @@ internal static class LogFiles
     /// <param name="settings">The path and the limits.</param>
     /// <param name="warn">Hears of trouble that the store has overcome.</param>
     /// <exception cref="LogFileException">The file cannot be used.</exception>
-    public static ILogStore Open(LogSettings settings, Action<string> warn)
+    public static ILogStore Open(LogSettings settings, StoreWarning warn)
     {
         var type = Type.GetType(Store)
             ?? throw new LogFileException("The setting hypertoken.log.path needs the package HyperToken.Akka.Sqlite. Add it to the application.");

@@ -79,7 +79,8 @@ public sealed partial class HyperTokenTopics
             return PublishToAllAsync();
 
         using var span = MessageTraces.StartPublish(name, Peer.Id);
-        return QueueAsync(new RoutedPublication(route, name, message, sender, Handle.Writer.Write(name, message, sender, isSelective: true)));
+        return QueueAsync(
+            new RoutedPublication(route, name, message, sender, Handle.Writer.Write(name, message, sender, isSelective: true)));
 
         async Task<int> PublishToAllAsync()
         {

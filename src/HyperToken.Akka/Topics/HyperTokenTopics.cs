@@ -39,9 +39,14 @@ public sealed partial class HyperTokenTopics : ITopics
     {
         ArgumentNullException.ThrowIfNull(peer);
         if (!TopicsHandle.IsPrivate(peer.Contact, peer.Settings))
-            throw new InvalidOperationException("Topics create objects from what other peers send. Set hypertoken.network-secret or hypertoken.allowed-peers, so that strangers cannot send any.");
+        {
+            throw new InvalidOperationException(
+                "Topics create objects from what other peers send. Set hypertoken.network-secret or hypertoken.allowed-peers, " +
+                "so that strangers cannot send any.");
+        }
 
-        var handle = peer.Memory.Topics ?? await peer.AskAsync<TopicsHandle>(peer.Actor, PeerRequests.StartTopics.Instance).ConfigureAwait(false);
+        var handle = peer.Memory.Topics
+            ?? await peer.AskAsync<TopicsHandle>(peer.Actor, PeerRequests.StartTopics.Instance).ConfigureAwait(false);
         return new HyperTokenTopics(peer, handle);
     }
 
@@ -68,7 +73,8 @@ public sealed partial class HyperTokenTopics : ITopics
 
     /// <summary>Does the same as <see cref="Subscribe"/>. The task ends when the subscription has begun.</summary>
     public Task SubscribeAsync(string topic, IActorRef subscriber, TopicDelivery delivery, bool withRecent) =>
-        RequestAsync(SubscriptionOf(Topic(topic), subscriber) with { IsAtOnce = delivery == TopicDelivery.AtOnce, WithRecent = withRecent });
+        RequestAsync(
+            SubscriptionOf(Topic(topic), subscriber) with { IsAtOnce = delivery == TopicDelivery.AtOnce, WithRecent = withRecent });
 
     /// <summary>Ends a subscription.</summary>
     public void Unsubscribe(string topic, IActorRef subscriber)

@@ -18,7 +18,8 @@ internal sealed class RoutedPublication(TopicRoute route, string name, object me
     /// <summary>Its broadcast, if the caller needs one whoever listens.</summary>
     public Publication? Broadcast { get; init; }
 
-    public RoutedObject Routed => new(route, name, Payload, new HostRef(new OwnObject(message, sender)), IsBroadcastAnyway: Broadcast is not null);
+    public RoutedObject Routed =>
+        new(route, name, Payload, new HostRef(new OwnObject(message, sender)), IsBroadcastAnyway: Broadcast is not null);
 
     /// <summary>The number of nodes that get it, once it is routed.</summary>
     public int Receivers { get; set; }

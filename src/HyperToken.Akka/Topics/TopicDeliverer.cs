@@ -46,13 +46,16 @@ internal sealed class TopicDeliverer(TopicReader reader, PeerId self, PeerClock 
             return;
         }
 
-        ActorOf(member).Tell(new SubscriptionGap(task.Member.Name, task.Member.Label, Publisher: null, Count: 1) { IsUnreadable = true }, ActorRefs.NoSender);
+        ActorOf(member).Tell(
+            new SubscriptionGap(task.Member.Name, task.Member.Label, Publisher: null, Count: 1) { IsUnreadable = true },
+                ActorRefs.NoSender);
         Confirm();
 
         void Confirm() => Topics.Tell(new NodeMessage(new ConfirmTask(task)), ActorRefs.Nobody);
     }
 
-    public void ReportGap(SubscriptionKey group, LogGap gap, HostRef member) => ActorOf(member).Tell(SubscriptionGap.Of(group, gap), ActorRefs.NoSender);
+    public void ReportGap(SubscriptionKey group, LogGap gap, HostRef member) =>
+        ActorOf(member).Tell(SubscriptionGap.Of(group, gap), ActorRefs.NoSender);
 
     private static IActorRef ActorOf(HostRef subscriber) => (IActorRef)subscriber.Target!;
 }

@@ -15,7 +15,9 @@ using HyperToken.Publishing;
 
 namespace HyperToken.Topics;
 
-/// <summary>Owns a peer's <see cref="TopicComponent"/>. It feeds that the objects that wait, and sends its packets and broadcasts.</summary>
+/// <summary>
+/// Owns a peer's <see cref="TopicComponent"/>. It feeds that the objects that wait, and sends its packets and broadcasts.
+/// </summary>
 internal sealed class TopicHost : ComponentHost
 {
     /// <summary>The most objects to route in one turn.</summary>
@@ -168,7 +170,8 @@ internal sealed class TopicHost : ComponentHost
     private void Send(SendPacket send)
     {
         var frame = new SessionFrame(send.Packet);
-        if (send.Link.Target is not ILink { IsOpen: true } link || !link.TrySend(FrameCodec.Encode(frame) with { Decoded = frame }, _context.Now))
+        if (send.Link.Target is not ILink { IsOpen: true } link
+            || !link.TrySend(FrameCodec.Encode(frame) with { Decoded = frame }, _context.Now))
             Peer.Tell(new PeerRequests.Send(send.To, TopicMessage.MessageType, send.Packet.ToByteArray()), ActorRefs.Nobody);
     }
 

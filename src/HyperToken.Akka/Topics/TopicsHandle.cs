@@ -17,9 +17,12 @@ namespace HyperToken.Topics;
 internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicReader Reader, TopicWriter Writer, Task Overflowed)
     : INoSerializationVerificationNeeded
 {
-    /// <summary>Whether strangers cannot be linked to a peer: it has no key for links over a network, or a secret or a cluster around it.</summary>
+    /// <summary>
+    /// Whether strangers cannot be linked to a peer: it has no key for links over a network, or a secret or a cluster around it.
+    /// </summary>
     public static bool IsPrivate(Contact self, HyperTokenSettings settings) =>
-        !self.IsSigned || settings.NetworkSecret is not null || settings.AllowedPeers.Count > 0 || (self.IsDialable && !UrlDialler.Reaches(self.Address));
+        !self.IsSigned || settings.NetworkSecret is not null || settings.AllowedPeers.Count > 0
+            || (self.IsDialable && !UrlDialler.Reaches(self.Address));
 
     public void Tell(TopicRequest request) => Actor.Tell(new NodeMessage(request), ActorRefs.Nobody);
 }

@@ -90,7 +90,8 @@ internal static class StatusText
         var omissions = nodes.Where(node => node.SubscriptionCount > node.Subscriptions.Count).Select(node =>
             $"{Printable.Of(node.Name)} has {node.SubscriptionCount - node.Subscriptions.Count} more, which are less behind: 'hypertoken inspect log' there shows all");
         var doubts = nodes.SelectMany(node => node.Subscriptions.Where(each => each.MayHaveLostCursor), (node, subscription) =>
-            $"{Printable.Of(subscription.Name)} on {Printable.Of(node.Name)} has begun anew. Unless that was its first start, its cursor is lost");
+            $"{Printable.Of(subscription.Name)} on {Printable.Of(node.Name)} has begun anew. " +
+            "Unless that was its first start, its cursor is lost");
         return rows.Length == 0 ? [] : ["", .. Table([SubscriptionColumns, .. rows], words: 4), .. doubts, .. omissions];
     }
 

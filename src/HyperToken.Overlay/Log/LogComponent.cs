@@ -76,7 +76,8 @@ internal sealed class LogComponent : INodeComponent
         if (store is null)
             return;
 
-        _filler = _readers.Open(new ReaderStart(Instant.Max(Instant.Zero, context.Now + -context.Settings.KeepFor), context.Now), onGap: static _ => { });
+        _filler = _readers.Open(
+            new ReaderStart(Instant.Max(Instant.Zero, context.Now + -context.Settings.KeepFor), context.Now), onGap: static _ => { });
         foreach (var track in _filler.Tracks)
             track.MarkRead(track.Stream.Filled);
     }
@@ -84,7 +85,8 @@ internal sealed class LogComponent : INodeComponent
     public Instant NextDeadline { get; private set; }
 
     /// <summary>A log that only answers others needs no partners.</summary>
-    private bool NeedsPartners => _file is not null || _subscriptions.All.Count > 0 || _cursors.All.Count > 0 || _copies.NextDeadline != Instant.Never;
+    private bool NeedsPartners =>
+        _file is not null || _subscriptions.All.Count > 0 || _cursors.All.Count > 0 || _copies.NextDeadline != Instant.Never;
 
     /// <inheritdoc cref="LocalLog.ReadOwnRecent"/>
     public IReadOnlyCollection<LogEntry> ReadOwnRecent() => _local.ReadOwnRecent();
@@ -165,7 +167,8 @@ internal sealed class LogComponent : INodeComponent
     public void Close()
     {
         if (_handOver.HasFailed && _file is null)
-            _context.Warn(nameof(HandOver), "This node stops before another one has taken over its messages and cursors. Subscriptions that are away may miss some.");
+            _context.Warn(nameof(HandOver),
+                "This node stops before another one has taken over its messages and cursors. Subscriptions that are away may miss some.");
 
         foreach (var subscription in _subscriptions.All)
             subscription.SaveLast();

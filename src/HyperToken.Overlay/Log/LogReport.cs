@@ -20,7 +20,8 @@ internal sealed record LogReport(bool HasTwin, long? FileBytes, string? FileFail
 /// <param name="Delay">The age of the oldest of them.</param>
 /// <param name="Unconfirmed">The messages that the subscriber has and has not confirmed.</param>
 /// <param name="Gaps">The gaps reported since the start.</param>
-internal sealed record SubscriptionReport(string Topic, string Name, SubscriptionState State, long Behind, TimeSpan Delay, int Unconfirmed, long Gaps)
+internal sealed record SubscriptionReport(
+    string Topic, string Name, SubscriptionState State, long Behind, TimeSpan Delay, int Unconfirmed, long Gaps)
 {
     /// <summary>Whether it has begun anew, and cannot tell if that was its first start or its cursor was lost.</summary>
     public bool MayHaveLostCursor { get; init; }

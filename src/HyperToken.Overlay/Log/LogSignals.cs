@@ -49,5 +49,7 @@ internal sealed record LogHandedOver : NodeSignal;
 
 internal sealed record LogReported(LogReport Report) : NodeSignal;
 
-/// <summary>Takes a request to the log through the peer, which starts the log if need be and first hands it all earlier broadcasts.</summary>
+/// <summary>
+/// Takes a request to the log through the peer, which starts the log if need be and first hands it all earlier broadcasts.
+/// </summary>
 internal sealed record LogRequest(NodeSignal Request) : NodeSignal;

@@ -190,7 +190,8 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     };
 
     private static SubscriptionReport Read(StatusSubscription told) =>
-        new(Cut(told.Topic), Cut(told.Name), (SubscriptionState)Int(told.State), Long(told.Behind), Span(told.DelayMillis), Int(told.Unconfirmed), Long(told.Gaps))
+        new(Cut(told.Topic), Cut(told.Name), (SubscriptionState)Int(told.State), Long(told.Behind), Span(told.DelayMillis),
+            Int(told.Unconfirmed), Long(told.Gaps))
         {
             MayHaveLostCursor = told.MayHaveLostCursor,
         };

@@ -85,7 +85,8 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
         foreach (var (topic, (count, lastAt)) in _dropped.Where(each => each.Value.Count > 0 && registry.IsLogged(each.Key)).ToArray())
         {
             _dropped[topic] = default;
-            output.Broadcast(new LateBroadcast(context.Now - lastAt, count).AddTo(new TopicPayload { Topic = topic, IsSelective = true }.ToByteArray()));
+            output.Broadcast(
+                new LateBroadcast(context.Now - lastAt, count).AddTo(new TopicPayload { Topic = topic, IsSelective = true }.ToByteArray()));
         }
 
         foreach (var kept in _kept.Where(each => !each.IsBroadcast && registry.IsLogged(each.Topic)))

@@ -94,13 +94,15 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
         _advanceAt = Instant.Zero;
     }
 
-    /// <summary>Sends an object only to the nodes that listen. Call it only while <see cref="KnowsListeners"/> and <see cref="HasRoom"/> hold.</summary>
+    /// <summary>
+    /// Sends an object only to the nodes that listen. Call it only while <see cref="KnowsListeners"/> and <see cref="HasRoom"/> hold.
+    /// </summary>
     /// <returns>The number of nodes that get it, this one included, and its broadcast if the host has to pass one to the peer.</returns>
     public (int Nodes, BroadcastObject? Broadcast) Route(RoutedObject routed, Instant now)
     {
         (_context.Now, _advanceAt) = (now, Instant.Zero);
         if (routed.Route is not (TopicRoute.Topic or TopicRoute.TopicIfHeard))
-            return (_router.Send(routed.Route, routed.Name, routed.Payload, (to, isForAll) => DeliverOwn(routed, _subscribers.Under(to, isForAll))), null);
+            return (Send(routed), null);
         if (routed.Route == TopicRoute.TopicIfHeard && !_router.IsHeard(routed.Name))
             return (0, null);
 
@@ -138,6 +140,9 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
         if (!receivers.IsEmpty)
             _output.Deliver(message, receivers);
     }
+
+    private int Send(RoutedObject routed) =>
+        _router.Send(routed.Route, routed.Name, routed.Payload, (to, isForAll) => DeliverOwn(routed, _subscribers.Under(to, isForAll)));
 
     private bool DeliverOwn(RoutedObject routed, ReadOnlySpan<HostRef> receivers)
     {
@@ -267,7 +272,8 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
 /// <param name="Payload">The object for other nodes.</param>
 /// <param name="Object">The object for this node's subscribers.</param>
 /// <param name="IsBroadcastAnyway">Whether the caller needs a broadcast even if no log listens.</param>
-internal readonly record struct RoutedObject(TopicRoute Route, string Name, ReadOnlyMemory<byte> Payload, HostRef Object, bool IsBroadcastAnyway);
+internal readonly record struct RoutedObject(
+    TopicRoute Route, string Name, ReadOnlyMemory<byte> Payload, HostRef Object, bool IsBroadcastAnyway);
 
 /// <summary>Hands objects to the subscribers of a node. These are calls and not signals, because each object makes one.</summary>
 internal interface ITopicOutput

@@ -174,7 +174,8 @@ internal sealed class TopicRouter : ISessionHandler
         _sessions.Advance();
         _outbox.Advance();
         if (!IsReady)
-            IsReady = _joinedAt != Instant.Never && _exchange.IsSynced(1) && (!_expectsOthers || Nodes.Any() || _context.HasCome(_joinedAt + AloneAfter));
+            IsReady = _joinedAt != Instant.Never && _exchange.IsSynced(1)
+                && (!_expectsOthers || Nodes.Any() || _context.HasCome(_joinedAt + AloneAfter));
         if (!KnowsListeners)
             _context.WakeAt(_startedAt + JoinLimit);
 
@@ -209,7 +210,8 @@ internal sealed class TopicRouter : ISessionHandler
     void ISessionHandler.OnEnded(TopicNode node, IReadOnlyList<byte[]> undelivered)
     {
         if (node.Life == 0)
-            _context.Warn(nameof(node.Life), $"Peer {node.Name} has never answered, so it gets no selective topics. If it still runs and is a leaf, set hypertoken.strategy = hybrid.");
+            _context.Warn(nameof(node.Life), $"Peer {node.Name} has never answered, so it gets no selective topics. " +
+                "If it still runs and is a leaf, set hypertoken.strategy = hybrid.");
 
         Registry.Remove(node);
         Members.OnGone(node);

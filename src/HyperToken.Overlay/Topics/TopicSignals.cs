@@ -26,7 +26,9 @@ internal sealed record BroadcastsTaken(long Count) : NodeSignal;
 /// <summary>Asks the peer for the broadcasts that it still keeps. The answer is <see cref="BroadcastsRecalled"/>.</summary>
 internal sealed record RecallBroadcasts : NodeSignal;
 
-/// <summary>The broadcasts that the peer keeps, in the order of their arrival. It comes in order with <see cref="BroadcastsHeard"/>.</summary>
+/// <summary>
+/// The broadcasts that the peer keeps, in the order of their arrival. It comes in order with <see cref="BroadcastsHeard"/>.
+/// </summary>
 internal sealed record BroadcastsRecalled(IReadOnlyList<Envelope> Envelopes) : NodeSignal;
 
 internal sealed record TopicsReported(TopicCounters Counters) : NodeSignal;

@@ -30,7 +30,8 @@ internal sealed record LogFrame(LogMessage Message) : Frame
 
     public static bool IsValid(Cursor cursor) =>
         IsValid(cursor.Name) && cursor is { Since: >= 0, Created: >= 0, Saved: >= 0, Version: <= long.MaxValue }
-        && cursor.Streams.All(each => IsPlace(each.Stream, each.Read | each.Skipped | each.Lease | each.Start | each.ResumeAfter | each.ResumeTo))
+        && cursor.Streams.All(
+            each => IsPlace(each.Stream, each.Read | each.Skipped | each.Lease | each.Start | each.ResumeAfter | each.ResumeTo))
         && cursor.Gaps.Count <= MaxGaps && cursor.Gaps.All(gap => gap.Publisher.Length is 0 or PeerId.Size && gap.First <= gap.Last && gap.Last <= long.MaxValue);
 
     private static bool IsValid(LogMessage message) => message switch

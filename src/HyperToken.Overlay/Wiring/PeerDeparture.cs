@@ -6,7 +6,9 @@ namespace HyperToken.Overlay.Wiring;
 /// </summary>
 internal sealed class PeerDeparture
 {
-    /// <summary>The time that a hand-over gets even if the earlier steps have used up the limit, as they do when a node has just crashed.</summary>
+    /// <summary>
+    /// The time that a hand-over gets even if the earlier steps have used up the limit, as they do when a node has just crashed.
+    /// </summary>
     public static readonly TimeSpan LeastHandOverTime = TimeSpan.FromMilliseconds(500);
 
     private Step _step;

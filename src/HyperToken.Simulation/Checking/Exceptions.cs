@@ -2,7 +2,7 @@ using HyperToken.Overlay;
 
 namespace HyperToken.Simulation.Checking;
 
-/// <summary>Says where the promises to one subscription end. Each rule looks only at the faults, never at what the nodes made of them.</summary>
+/// <summary>Says where the promises to a subscription end. Each rule looks only at the faults, never at the nodes' state.</summary>
 internal sealed class Exceptions(ServiceHistory history, SubscriptionKind kind)
 {
     /// <summary>A publisher that is replaced this soon after its last answer counts as crashed, and not as cut off.</summary>
@@ -24,10 +24,10 @@ internal sealed class Exceptions(ServiceHistory history, SubscriptionKind kind)
 
     private bool SharesCursors => history.IsCluster || kind == SubscriptionKind.Group;
 
-    /// <summary>Whether a process that runs to the end or an intact file has a message, so that nobody needs to guess at its loss.</summary>
+    /// <summary>Whether a running publisher or an intact file has a message at the end.</summary>
     public static bool IsKeptAtEnd(MessageHistory message) =>
-        message.Publisher is { EndedAt.Micros: long.MaxValue } or { File.LostAt.Micros: long.MaxValue }
-        || message.Holders.Exists(holder => holder.Process.File is { LostAt.Micros: long.MaxValue } && holder.At + CommitTime < holder.Process.EndedAt
+        message.Publisher.IsLeftAtEnd || message.Holders.Exists(holder =>
+            holder.Process.File is { IsIntact: true } && holder.At + CommitTime < holder.Process.EndedAt
             && !holder.Process.IsTroubled(holder.At, holder.At + CommitTime));
 
     /// <summary>Returns false the first time, which is the creation of the subscription.</summary>
@@ -41,10 +41,11 @@ internal sealed class Exceptions(ServiceHistory history, SubscriptionKind kind)
     public bool MustFindCursor(List<Run> runs, ProcessHistory next, Instant at)
     {
         if (kind == SubscriptionKind.Named)
-            return runs.Count > 0 && runs[^1].At + history.SettleTime < runs[^1].Process.EndedAt && MustFindLastSave(runs[^1].Process, next, at);
+            return runs is [.., var run] && run.At + history.SettleTime < run.Process.EndedAt && MustFindLastSave(run.Process, next, at);
 
         return _anew is [.., var (creator, createdAt)] && !history.IsTroubledSinceStart(next, Instant.Zero, at)
-            && creator.IsCalm(createdAt, createdAt + history.SettleTime) && history.Processes.Exists(keeper => keeper.IsCalm(createdAt, at));
+            && creator.IsCalm(createdAt, createdAt + history.SettleTime)
+            && history.Processes.Exists(keeper => keeper.IsCalm(createdAt, at));
     }
 
     /// <summary>Whether a node that was in touch with one process at its end is in touch with the next one at its start.</summary>
@@ -54,7 +55,9 @@ internal sealed class Exceptions(ServiceHistory history, SubscriptionKind kind)
             return true;
 
         var end = Instant.Min(Instant.Min(last.StoppingAt, last.EndedAt), at);
-        if (!SharesCursors || last.IsTroubled(end + -history.SettleTime, Instant.Min(last.EndedAt, at)) || history.IsTroubledSinceStart(next, Instant.Zero, at))
+        if (!SharesCursors || last.IsTroubled(end + -history.SettleTime, Instant.Min(last.EndedAt, at)))
+            return false;
+        if (history.IsTroubledSinceStart(next, Instant.Zero, at))
             return false;
 
         var keepers = history.Processes.Count(keeper => keeper != last && keeper.IsCalm(end + -history.SettleTime, at));
@@ -63,23 +66,20 @@ internal sealed class Exceptions(ServiceHistory history, SubscriptionKind kind)
     }
 
     /// <summary>Whether a file that is still intact has got the cursor of one of these runs.</summary>
-    public bool FileHasCursor(IEnumerable<Run> runs) => runs.Any(run => history.Processes.Exists(keeper =>
-        keeper.File is { LostAt.Micros: long.MaxValue }
-        && ((keeper == run.Process && kind == SubscriptionKind.Named) || (SharesCursors && history.GetInTouch(run.Process, keeper, run.At)))));
+    public bool FileHasCursor(IEnumerable<Run> runs) => runs.Any(FileHasCursor);
 
     /// <summary>A subscription that begins anew is owed earlier messages only if a file has its earlier cursor.</summary>
     public Instant OwedSince(List<Run> runs)
     {
-        var since = Instant.Zero;
-        var lineage = 0;
-        foreach (var (process, at) in _anew.Skip(1))
+        var (since, lineageStart) = (Instant.Zero, 0);
+        foreach (var (_, at) in _anew.Skip(1))
         {
-            var first = runs.FindIndex(run => run.At >= at);
-            var earlier = first < 0 ? runs[lineage..] : runs[lineage..first];
-            if (!FileHasCursor(earlier))
-                (since, lineage) = (Instant.Max(since, at), first < 0 ? runs.Count : first);
+            var next = runs.FindIndex(run => run.At >= at) is >= 0 and var index ? index : runs.Count;
+            var lineage = runs[lineageStart..next];
+            if (lineage.Find(FileHasCursor) is { } kept)
+                since = Instant.Max(since, LastAnewBetween(lineage[0].At, kept.At));
             else
-                since = Instant.Max(since, earlier.First(run => FileHasCursor([run])) is var kept && AnewBetween(earlier[0].At, kept.At) is { } lost ? lost : since);
+                (since, lineageStart) = (Instant.Max(since, at), next);
         }
 
         return since;
@@ -90,7 +90,8 @@ internal sealed class Exceptions(ServiceHistory history, SubscriptionKind kind)
         if (kind == SubscriptionKind.Named)
         {
             var between = runs.SkipWhile(run => run.Process != earlier).ToArray();
-            return between.Zip(between.Skip(1)).All(pair => MustFindLastSave(pair.First.Process, pair.Second.Process, pair.Second.At)) ? null : Excuse.LastSaveAway;
+            var mustFindAll = between.Zip(between.Skip(1), (last, next) => MustFindLastSave(last.Process, next.Process, next.At));
+            return mustFindAll.All(mustFind => mustFind) ? null : Excuse.LastSaveAway;
         }
 
         if (kind == SubscriptionKind.Plain)
@@ -98,7 +99,8 @@ internal sealed class Exceptions(ServiceHistory history, SubscriptionKind kind)
         if (history.Processes.Exists(each => each.Troubles.Exists(trouble => MayHaveSplit(each, trouble, earlierAt, at))))
             return Excuse.TwoHalves;
 
-        var isKept = history.Processes.Exists(keeper => keeper.IsCalm(earlierAt + -history.SettleTime, at)) || history.IsOnlyRolling(earlierAt, at, exceptNode: "");
+        var isKept = history.Processes.Exists(keeper => keeper.IsCalm(earlierAt + -history.SettleTime, at))
+            || history.IsOnlyRolling(earlierAt, at, exceptNode: "");
         return isKept ? null : Excuse.LastSaveAway;
     }
 
@@ -108,23 +110,21 @@ internal sealed class Exceptions(ServiceHistory history, SubscriptionKind kind)
     public Excuse? OfLoss(MessageHistory message, List<Run> runs, Instant followedSince)
     {
         var publisher = message.Publisher;
-        if (IsKeptAtEnd(message) || message.Holders.Exists(holder => holder.Process.EndedAt == Instant.Never && runs.Exists(run => run.Process == holder.Process)))
+        var lastRuns = runs.FindAll(run => run.Process.EndedAt == Instant.Never);
+        if (IsKeptAtEnd(message) || message.Holders.Exists(holder => lastRuns.Exists(run => run.Process == holder.Process)))
             return null;
         if (publisher.File is not null)
             return Excuse.FileLost;
 
-        // A witness has followed the publisher, and can still tell the subscription of it in the end.
-        var witnesses = history.Processes.FindAll(process =>
-            process != publisher && process is { EndedAt.Micros: long.MaxValue } or { File.LostAt.Micros: long.MaxValue }
-            && runs.Exists(run => run.Process == process && history.GetInTouch(process, publisher, Instant.Max(followedSince, run.At))));
-        if (witnesses.Count == 0 || _anew.Skip(1).Any(anew => anew.At > followedSince))
+        // A witness has followed the publisher for this subscription, and can still report its end.
+        var hasWitness = runs.Exists(run => run.Process != publisher && run.Process.IsLeftAtEnd
+            && history.GetInTouch(run.Process, publisher, Instant.Max(followedSince, run.At)));
+        if (!hasWitness || _anew.Skip(1).Any(anew => anew.At > followedSince))
             return Excuse.UnknownPublisher;
 
-        var isSeenToCrash = !publisher.HasStoppedInOrder || publisher.IsTroubled(message.At, publisher.EndedAt);
-        return isSeenToCrash && publisher.EndedAt - message.At < CrashWindow && history.Processes.Exists(other =>
-            other != publisher && other.StartedAt < publisher.EndedAt && other.EndedAt > publisher.EndedAt && (other.File is not null || other.EndedAt > publisher.EndedAt + (history.SettleTime / 10)))
-            ? Excuse.InFlightAtCrash
-            : null;
+        var hasCrashed = !publisher.HasStoppedInOrder || publisher.IsTroubled(message.At, publisher.EndedAt);
+        var isInFlight = publisher.EndedAt - message.At < CrashWindow;
+        return hasCrashed && isInFlight && history.Processes.Exists(other => SeesEndOf(other, publisher)) ? Excuse.InFlightAtCrash : null;
     }
 
     /// <summary>A plain subscriber misses nothing while it and the publisher run, unless a trouble outlasts half the retention.</summary>
@@ -135,7 +135,8 @@ internal sealed class Exceptions(ServiceHistory history, SubscriptionKind kind)
             return true;
 
         var troubles = subscriber.Troubles.Concat(publisher.Troubles).Where(trouble => trouble.To >= from).ToArray();
-        return subscriber.EndedAt == Instant.Never && publisher.EndedAt == Instant.Never && history.AreInTouch(subscriber, publisher, message.At)
+        return subscriber.EndedAt == Instant.Never && publisher.EndedAt == Instant.Never
+            && history.AreInTouch(subscriber, publisher, message.At)
             && troubles.All(trouble => trouble.To < message.At + (history.Retention / 2));
     }
 
@@ -144,17 +145,30 @@ internal sealed class Exceptions(ServiceHistory history, SubscriptionKind kind)
     {
         var isRecent = at - message.At < history.Retention - history.SettleTime;
         var holders = message.Holders.Append((Process: message.Publisher, message.At)).ToArray();
-        return history.Processes.Exists(process => (process == subscriber || history.AreInTouch(process, subscriber, at)) && holders.Any(holder =>
-                (isRecent && holder.Process == process && holder.At + history.SettleTime < at)
-                || (process.File is not null && holder.Process.File == process.File && holder.Process.IsCalm(holder.At, holder.At + CommitTime))))
-            || (isRecent && history.IsCluster && message.Publisher.Node != subscriber.Node && history.IsOnlyRolling(message.At, at, subscriber.Node)
-                && !history.IsTroubledSinceStart(subscriber, Instant.Zero, at));
+        var isHandedOver = isRecent && history.IsCluster && message.Publisher.Node != subscriber.Node
+            && history.IsOnlyRolling(message.At, at, subscriber.Node) && !history.IsTroubledSinceStart(subscriber, Instant.Zero, at);
+        return isHandedOver || history.Processes.Exists(process =>
+            (process == subscriber || history.AreInTouch(process, subscriber, at)) && (IsInMemoryOf(process) || IsInFileOf(process)));
+
+        bool IsInMemoryOf(ProcessHistory process) =>
+            isRecent && holders.Any(holder => holder.Process == process && holder.At + history.SettleTime < at);
+
+        bool IsInFileOf(ProcessHistory process) => process.File is not null
+            && holders.Any(holder => holder.Process.File == process.File && holder.Process.IsCalm(holder.At, holder.At + CommitTime));
     }
 
-    private Instant? AnewBetween(Instant after, Instant until) =>
-        _anew.Where(anew => anew.At > after && anew.At <= until).Select(anew => (Instant?)anew.At).LastOrDefault();
+    private bool FileHasCursor(Run run) => history.Processes.Exists(keeper => keeper.File is { IsIntact: true }
+        && ((keeper == run.Process && kind == SubscriptionKind.Named)
+            || (SharesCursors && history.GetInTouch(run.Process, keeper, run.At))));
 
-    /// <summary>Another node takes a group over after a long trouble. A node that starts during a partition does so at once.</summary>
+    private bool SeesEndOf(ProcessHistory witness, ProcessHistory ended) =>
+        witness != ended && witness.StartedAt < ended.EndedAt
+        && witness.EndedAt > ended.EndedAt + (witness.File is null ? history.SettleTime / 10 : TimeSpan.Zero);
+
+    private Instant LastAnewBetween(Instant after, Instant until) =>
+        _anew.Select(anew => anew.At).LastOrDefault(at => at > after && at <= until, Instant.Zero);
+
+    /// <summary>Another node takes a group over after a long trouble, or at once if it starts during a partition.</summary>
     private bool MayHaveSplit(ProcessHistory process, (Instant From, Instant To) trouble, Instant from, Instant to) =>
         trouble.From <= to && Instant.Min(trouble.To, process.EndedAt) + (2 * LongTrouble) >= from
         && (Instant.Min(trouble.To, process.EndedAt) - trouble.From > LongTrouble

@@ -26,6 +26,9 @@ internal sealed class ProcessHistory(string name, string node, Instant startedAt
     /// <summary>The times in which it was paused, cut off, downed or not yet in its cluster.</summary>
     public List<(Instant From, Instant To)> Troubles { get; } = [];
 
+    /// <summary>Whether it still runs, or has left a file that is intact.</summary>
+    public bool IsLeftAtEnd => EndedAt == Instant.Never || file is { IsIntact: true };
+
     public bool IsTroubled(Instant from, Instant to) => Troubles.Exists(trouble => trouble.From <= to && from <= trouble.To);
 
     /// <summary>Whether it ran from one time to another without any trouble, and was not stopping.</summary>
@@ -38,6 +41,8 @@ internal sealed class ProcessHistory(string name, string node, Instant startedAt
 internal sealed class FileHistory
 {
     public Instant LostAt { get; set; } = Instant.Never;
+
+    public bool IsIntact => LostAt == Instant.Never;
 }
 
 /// <summary>A published message.</summary>

@@ -48,7 +48,8 @@ internal sealed class ServiceHistory
 
     /// <summary>Whether a process had any trouble between two times, other than the usual moment in which it joins its cluster.</summary>
     public bool IsTroubledSinceStart(ProcessHistory process, Instant from, Instant to) => process.Troubles.Exists(trouble =>
-        trouble.From <= to && from <= trouble.To && !(IsCluster && trouble.From == process.StartedAt && trouble.To - trouble.From < SettleTime / 4));
+        trouble.From <= to && from <= trouble.To
+            && !(IsCluster && trouble.From == process.StartedAt && trouble.To - trouble.From < SettleTime / 4));
 
     /// <summary>Whether two processes have been calm for long enough to know each other's state at a time.</summary>
     public bool AreInTouch(ProcessHistory one, ProcessHistory other, Instant at) =>
@@ -66,12 +67,14 @@ internal sealed class ServiceHistory
     /// </summary>
     public bool IsOnlyRolling(Instant from, Instant to, string exceptNode)
     {
-        var others = Processes.FindAll(process => process.Node != exceptNode && process.StartedAt <= to && process.EndedAt >= from + -SettleTime);
+        var others = Processes.FindAll(
+            process => process.Node != exceptNode && process.StartedAt <= to && process.EndedAt >= from + -SettleTime);
         return others.Exists(process => process.IsCalm(from + -SettleTime, from)) && others.TrueForAll(process =>
             !IsTroubledSinceStart(process, from + -SettleTime, to)
             && (Instant.Min(process.StoppingAt, process.EndedAt) > to || (process.HasStoppedInOrder && HasSuccessor(process))));
 
-        bool HasSuccessor(ProcessHistory leaving) => others.Exists(other => other.IsCalm(leaving.StoppingAt + -(SettleTime / 2), leaving.EndedAt));
+        bool HasSuccessor(ProcessHistory leaving) =>
+            others.Exists(other => other.IsCalm(leaving.StoppingAt + -(SettleTime / 2), leaving.EndedAt));
     }
 }
 

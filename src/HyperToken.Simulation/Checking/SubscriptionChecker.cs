@@ -44,7 +44,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     public void OnBegunAnew(ProcessHistory process, Instant at, bool hasWarned)
     {
         var mustFind = _exceptions.MustFindCursor(_runs, process, at);
-        if (_exceptions.OnBegunAnew(process, at) is false || _runs.Count == 0)
+        if (!_exceptions.OnBegunAnew(process, at) || _runs.Count == 0)
             return;
 
         if (mustFind)
@@ -83,20 +83,14 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
             history.Violate(NoFalseGap, at, $"{name} on {process} gives up {kept}");
     }
 
-    /// <summary>Returns the messages that it is owed, and has neither got nor been told to be lost, with the exception that explains each.</summary>
+    /// <summary>Returns the owed messages that were neither delivered nor reported, each with the exception that explains it.</summary>
     public IEnumerable<(MessageHistory Message, Excuse? Excuse)> Missing()
     {
         var owedSince = _exceptions.OwedSince(_runs);
-        foreach (var lost in Outstanding().Where(message => !_gaps.Exists(gap => gap.Names(message))).GroupBy(message => message.Publisher))
-        {
-            var unplaced = _gaps.FindAll(gap => gap.First == 0 && (gap.Publisher ?? lost.Key) == lost.Key);
-            var excused = lost.Select(message => (message, Excuse: message.At < owedSince ? Excuse.CursorLost : ExcuseOf(message))).ToArray();
-            if (unplaced.Exists(gap => gap.Count is null) || unplaced.Sum(gap => gap.Count) >= excused.Count(each => each.Excuse is null) && unplaced.Count > 0)
-                excused = Array.FindAll(excused, each => each.Excuse is null && Exceptions.IsKeptAtEnd(each.message) && unplaced.TrueForAll(gap => gap.Count is null));
-
-            foreach (var each in excused)
-                yield return each;
-        }
+        return Outstanding().Where(message => !_gaps.Exists(gap => gap.Names(message)))
+            .Select(message => (Message: message, Excuse: message.At < owedSince ? Excuse.CursorLost : ExcuseOf(message)))
+            .GroupBy(each => each.Message.Publisher)
+            .SelectMany(lost => WithoutUnplacedGaps(lost.Key, [.. lost]));
     }
 
     public void Finish(Instant now)
@@ -117,11 +111,24 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         message.IsAccepted && message.Topic == topic && message.At > Since && !_receipts.ContainsKey(message)
         && (kind != SubscriptionKind.Plain || _exceptions.IsOwedToPlain(message, _runs[0].Process)));
 
+    /// <summary>A gap without numbers covers as many messages as it counts. Without a count, it covers those that are gone.</summary>
+    private (MessageHistory Message, Excuse? Excuse)[] WithoutUnplacedGaps(
+        ProcessHistory publisher, (MessageHistory Message, Excuse? Excuse)[] lost)
+    {
+        var gaps = _gaps.FindAll(gap => gap.First == 0 && (gap.Publisher ?? publisher) == publisher);
+        if (gaps.Count == 0)
+            return lost;
+        if (gaps.TrueForAll(gap => gap.Count is null))
+            return Array.FindAll(lost, each => each.Excuse is null && Exceptions.IsKeptAtEnd(each.Message));
+
+        return gaps.Exists(gap => gap.Count is null) || gaps.Sum(gap => gap.Count) >= lost.Count(each => each.Excuse is null) ? [] : lost;
+    }
+
     private Excuse? ExcuseOf(MessageHistory message) => kind == SubscriptionKind.Plain
         ? null
         : _exceptions.OfLoss(message, _runs, _firstReceiptOf.GetValueOrDefault(message.Publisher, Instant.Never));
 
-    /// <summary>A named subscription goes back only for the marked replay after a late cursor. A plain one waits for a message only so long.</summary>
+    /// <summary>A named subscription goes back only after a late cursor, with marks. A plain one waits only for a while.</summary>
     private void CheckOrder(ProcessHistory process, MessageHistory message, bool isMarked, Instant at)
     {
         var latest = _latest.GetValueOrDefault((process, message.Publisher));
@@ -146,7 +153,9 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
             _recent.Dequeue();
 
         _peakPace = Math.Max(_peakPace, _recent.Count);
-        var isFirstHand = !_exceptions.HasBegunAnew && (process.File is null ? history.Processes.TrueForAll(each => each.File is null) : _runs.TrueForAll(run => run.Process.File == process.File));
+        var isFirstHand = !_exceptions.HasBegunAnew && (process.File is null
+            ? history.Processes.TrueForAll(each => each.File is null)
+            : _runs.TrueForAll(run => run.Process.File == process.File));
         if (isFirstHand && _needlessMarks > _peakPace + (2 * new LogSettings().MaxUnconfirmed * _firstReceiptOf.Count))
             history.Violate(FewMarks, at, $"{name} on {process} gets {_needlessMarks} marked messages for the first time");
     }

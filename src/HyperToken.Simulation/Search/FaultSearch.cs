@@ -71,7 +71,8 @@ public sealed class FaultSearch
     {
         var run = new RandomService(scenario.Seed);
         run.Run();
-        return run.Service.History.Violations.Select(each => new FaultFinding(scenario.Seed, each.Key, $"{each.Value}, in the seed's service [{run}]", scenario));
+        return run.Service.History.Violations.Select(
+            each => new FaultFinding(scenario.Seed, each.Key, $"{each.Value}, in the seed's service [{run}]", scenario));
     }
 
     private IReadOnlyList<FaultFinding> Examine(ulong seed, CancellationToken stop)

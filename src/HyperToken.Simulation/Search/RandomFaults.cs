@@ -45,7 +45,8 @@ internal sealed class RandomFaults
             ($"{names} paused", () => some.ForEach(each => each.Pause(length))),
             ($"{node} paused until it is killed", () => PauseAndKill(node, length)),
             ($"{names} cut off", () => some.ForEach(each => each.Cut(length, side: _described.Count))),
-            ($"{node} cut off one way", () => node.Cut(length, _described.Count, _dice.OneOf(CutDirection.Incoming, CutDirection.Outgoing))),
+            ($"{node} cut off one way",
+                () => node.Cut(length, _described.Count, _dice.OneOf(CutDirection.Incoming, CutDirection.Outgoing))),
             ($"{node} killed, its file lost or older", () => LoseFile(node, length)),
             ($"the clock of {node} set, and it restarts", () => SetClock(node, length)));
         _described.Add(FormattableString.Invariant($"{name} at {_service.Now.Micros / 1e6:0.0}+{length.TotalSeconds:0.0} s"));

@@ -64,7 +64,8 @@ internal sealed class RandomService
         }
 
         Service.After(_dice.UpTo(20), () => _isPublishing = false);
-        while (_isPublishing || Service.Now < _faults.EndAt + (3 * Step) || (!IsSettled && Service.Now < Instant.Max(_faults.EndAt, MovedAt) + StallLimit))
+        while (_isPublishing || Service.Now < _faults.EndAt + (3 * Step)
+            || (!IsSettled && Service.Now < Instant.Max(_faults.EndAt, MovedAt) + StallLimit))
             Service.RunFor(Step);
 
         foreach (var node in NotBegun)
@@ -87,7 +88,8 @@ internal sealed class RandomService
         foreach (var node in Service.Nodes)
         {
             if (node == Service.Nodes[^1] || _dice.Chance(50))
-                node.Subscribe(SubscriptionKind.Named, _topic, _dice.OneOf(TimeSpan.Zero, TimeSpan.Zero, _dice.UpTo(20), TimeSpan.MaxValue)).Work = Work();
+                node.Subscribe(SubscriptionKind.Named, _topic, _dice.OneOf(TimeSpan.Zero, TimeSpan.Zero, _dice.UpTo(20), TimeSpan.MaxValue))
+                    .Work = Work();
             if (_dice.Chance(groupPercent))
                 node.Subscribe(SubscriptionKind.Group, _topic).Work = Work();
             if (_topic.Length > 0 && _dice.Chance(30))

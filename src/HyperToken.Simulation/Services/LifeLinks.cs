@@ -35,7 +35,8 @@ internal sealed class LifeLinks(Service service, NodeLife life)
         if (TryLink(service.Lives[to.Id]))
             return true;
 
-        life.DoAfter(DialTimeout < service.LinkTimeout ? DialTimeout : service.LinkTimeout, () => life.Peer.Handle(new SendFailed(to, frame), life.Clock));
+        life.DoAfter(DialTimeout < service.LinkTimeout ? DialTimeout : service.LinkTimeout,
+            () => life.Peer.Handle(new SendFailed(to, frame), life.Clock));
         return false;
     }
 
@@ -57,7 +58,8 @@ internal sealed class LifeLinks(Service service, NodeLife life)
     public void CloseAll(bool isOrderly)
     {
         foreach (var other in _open)
-            other.DoAfter(isOrderly && life.Node.Reaches(other.Node) ? life.Node.Latency : service.LinkTimeout, () => other.Links.Close(life));
+            other.DoAfter(
+                isOrderly && life.Node.Reaches(other.Node) ? life.Node.Latency : service.LinkTimeout, () => other.Links.Close(life));
     }
 
     private bool IsWhole(NodeLife other) => !other.HasEnded && life.Node.Reaches(other.Node) && other.Node.Reaches(life.Node);

@@ -3,7 +3,9 @@ using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Simulation.Services;
 
-/// <summary>Runs a component as its actor would. Inputs wait for a moment, so a crash can come between a broadcast and its commit.</summary>
+/// <summary>
+/// Runs a component as its actor would. Inputs wait for a moment, so a crash can come between a broadcast and its commit.
+/// </summary>
 internal sealed class Mailbox(INodeComponent component)
 {
     private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(2);

@@ -86,5 +86,6 @@ internal sealed class Service
 
     public void Violate(string invariant, FormattableString figures) => History.Violate(invariant, Now, figures);
 
-    public void Note(object subject, object news) => Trace?.Invoke(FormattableString.Invariant($"{Now.Micros / 1e6:0.000} {subject}: {news}"));
+    public void Note(object subject, object news) =>
+        Trace?.Invoke(FormattableString.Invariant($"{Now.Micros / 1e6:0.000} {subject}: {news}"));
 }

@@ -31,7 +31,9 @@ internal sealed class ServiceNode(Service service, string label, bool isMember, 
     /// <summary>The time that each of its frames takes.</summary>
     public TimeSpan Latency { get; } = TimeSpan.FromMicroseconds(200 + service.Random.Next(10_000));
 
-    /// <summary>How far its calendar is ahead of virtual time. The calendars of two nodes differ by up to an hour, unless this is set.</summary>
+    /// <summary>
+    /// How far its calendar is ahead of virtual time. The calendars of two nodes differ by up to an hour, unless this is set.
+    /// </summary>
     public TimeSpan ClockOffset { get; set; } = TimeSpan.FromDays(20_000) + TimeSpan.FromSeconds(service.Random.Next(3600));
 
     /// <summary>Its latest life.</summary>

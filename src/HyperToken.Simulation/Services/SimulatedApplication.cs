@@ -8,7 +8,9 @@ using HyperToken.Simulation.Checking;
 
 namespace HyperToken.Simulation.Services;
 
-/// <summary>The program in one <see cref="NodeLife"/>. It publishes, hands messages to its subscribers, and stops as a live node does.</summary>
+/// <summary>
+/// The program in one <see cref="NodeLife"/>. It publishes, hands messages to its subscribers, and stops as a live node does.
+/// </summary>
 internal sealed class SimulatedApplication(Service service, NodeLife life) : ITopicOutput
 {
     private static readonly TimeSpan DiskLimit = TimeSpan.FromSeconds(30);
@@ -57,7 +59,11 @@ internal sealed class SimulatedApplication(Service service, NodeLife life) : ITo
     public void Leave()
     {
         var open = (Parts.Log is null ? 0 : 1) + (Parts.Topics is null ? 0 : 1);
-        var stopped = Then(() => _ = --open == 0 && LeaveTopics());
+        var stopped = Then(() =>
+        {
+            if (--open == 0)
+                LeaveTopics();
+        });
         if (Parts.Log is not null)
             Parts.Signal(new LogRequest(new StopSubscriptions(Key: null) { Caller = stopped }));
         if (Parts.Topics is not null)
@@ -71,7 +77,8 @@ internal sealed class SimulatedApplication(Service service, NodeLife life) : ITo
     {
         while (Parts.Topics is { KnowsListeners: true, HasRoom: true, HasLeft: false } topics && _selective.TryDequeue(out var message))
         {
-            var routed = new RoutedObject(TopicRoute.Topic, message.Topic, PayloadOf(message), new HostRef(message), IsBroadcastAnyway: false);
+            var routed = new RoutedObject(
+                TopicRoute.Topic, message.Topic, PayloadOf(message), new HostRef(message), IsBroadcastAnyway: false);
             if (topics.Route(routed, life.Clock).Broadcast is { } broadcast)
                 Parts.Signal(broadcast);
             else
@@ -127,7 +134,9 @@ internal sealed class SimulatedApplication(Service service, NodeLife life) : ITo
     public static HostRef Then(Action action) => new(action);
 
     public Publication? Read(TopicMessage message) =>
-        message.Content.IsEmpty ? null : (Publication)service.History.Messages[BinaryPrimitives.ReadInt32LittleEndian(message.Content.Span)];
+        message.Content.IsEmpty
+            ? null
+            : (Publication)service.History.Messages[BinaryPrimitives.ReadInt32LittleEndian(message.Content.Span)];
 
     void ITopicOutput.Deliver(TopicMessage message, ReadOnlySpan<HostRef> receivers) => Deliver(Read(message)!, receivers);
 
@@ -148,7 +157,8 @@ internal sealed class SimulatedApplication(Service service, NodeLife life) : ITo
     {
         var content = new byte[Math.Max(message.Bytes, sizeof(int))];
         BinaryPrimitives.WriteInt32LittleEndian(content, message.Index);
-        return new TopicMessage(message.Topic, SerializerId: 0, Manifest: "", content, Sender: "") { IsSelective = service.IsSelective }.ToPayload();
+        var written = new TopicMessage(message.Topic, SerializerId: 0, Manifest: "", content, Sender: "");
+        return (written with { IsSelective = service.IsSelective }).ToPayload();
     }
 
     /// <summary>A program publishes nothing once it has begun to stop.</summary>
@@ -176,7 +186,7 @@ internal sealed class SimulatedApplication(Service service, NodeLife life) : ITo
             message.IsAccepted = true;
     }
 
-    private bool LeaveTopics()
+    private void LeaveTopics()
     {
         var deadline = life.Clock + LeaveWait;
         var left = () => _departure.Begin(deadline);
@@ -184,8 +194,6 @@ internal sealed class SimulatedApplication(Service service, NodeLife life) : ITo
             left();
         else
             Parts.Signal(new LeaveTopics(deadline) { Caller = Then(left) });
-
-        return true;
     }
 }
 

@@ -76,5 +76,6 @@ internal sealed class SimulatedCluster(Service service)
             Downed?.Invoke(member);
     }
 
-    private bool IsReachable(NodeLife life) => !life.HasEnded && (Downed is null || !life.History.IsTroubled(service.Now, service.Now) || life.IsOnlyJoining);
+    private bool IsReachable(NodeLife life) =>
+        !life.HasEnded && (Downed is null || !life.History.IsTroubled(service.Now, service.Now) || life.IsOnlyJoining);
 }

@@ -193,5 +193,6 @@ internal sealed class SimulatedParts(Service service, NodeLife life, MessageMemo
     }
 
     private NeighbourLinked Describe(NodeLife other) =>
-        new(other.Contact, Node.IsMember && other.Node.IsMember ? other.Address : null, other.Node.KnowsLog ? LinkAbilities.All : LinkAbilities.Packs);
+        new(other.Contact, Node.IsMember && other.Node.IsMember ? other.Address : null,
+            other.Node.KnowsLog ? LinkAbilities.All : LinkAbilities.Packs);
 }

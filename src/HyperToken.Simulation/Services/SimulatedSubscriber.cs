@@ -32,13 +32,15 @@ internal sealed class SimulatedSubscriber(Service service, ServiceNode node, Sub
             SubscriptionKind.Plain => service.History.Add(kind, $"the plain subscription of {life.History}", topic),
             _ => _checker ?? service.History.Add(kind, $"the named subscription of {node}", topic),
         };
-        _life = new SubscriberLife(service, life, this, _checker, new SubscriptionKey(topic, Name) { IsGroup = kind == SubscriptionKind.Group });
+        _life = new SubscriberLife(
+            service, life, this, _checker, new SubscriptionKey(topic, Name) { IsGroup = kind == SubscriptionKind.Group });
         life.Do(() => _life.Subscribe(ago));
     }
 }
 
 /// <summary>A subscriber in one process. Like an actor it has a mailbox, and handles one message at a time.</summary>
-internal sealed class SubscriberLife(Service service, NodeLife life, SimulatedSubscriber subscriber, SubscriptionChecker checker, SubscriptionKey key)
+internal sealed class SubscriberLife(
+    Service service, NodeLife life, SimulatedSubscriber subscriber, SubscriptionChecker checker, SubscriptionKey key)
 {
     private readonly Queue<Action> _mailbox = [];
     private Instant _subscribedAt;

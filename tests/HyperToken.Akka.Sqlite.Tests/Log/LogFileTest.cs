@@ -64,5 +64,5 @@ public abstract class LogFileTest : IDisposable
     }
 
     private protected SqliteLog Open(string name = "log", LogSettings? settings = null) =>
-        new((settings ?? new LogSettings { Sync = false }) with { Path = PathOf(name) }, Warnings.Add);
+        new((settings ?? new LogSettings { Sync = false }) with { Path = PathOf(name) }, (_, text) => Warnings.Add(text));
 }

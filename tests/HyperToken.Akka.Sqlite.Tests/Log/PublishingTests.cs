@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
+using Akka.Actor;
 using HyperToken.Log;
 using HyperToken.Overlay.Log;
 using HyperToken.Peers;
@@ -53,7 +54,7 @@ public sealed class PublishingTests : LogPeerTest
     {
         var peer = await StartAsync("log");
         var topics = await HyperTokenTopics.StartAsync(peer);
-        var file = ((SqliteLog)StoreOf(peer.Log)).Connection;
+        var file = ((SqliteLog)StoreOf(await LogHostOfAsync(peer))).Connection;
         file.Run("PRAGMA max_page_count = 1");
         var failure = await Assert.ThrowsAsync<LogFileException>(() => topics.PublishAsync("orders", new string('x', 20_000)));
         Assert.Contains($"{PathOf("log")} cannot be used: the disk is full", failure.Message);
@@ -74,6 +75,12 @@ public sealed class PublishingTests : LogPeerTest
     [Fact]
     public async Task A_peer_should_not_start_with_a_file_that_it_cannot_use() =>
         Assert.Contains("its folder is not there", (await Assert.ThrowsAsync<LogFileException>(() => StartAsync("missing/log"))).Message);
+
+    private static async Task<LogHost> LogHostOfAsync(HyperTokenPeer peer)
+    {
+        var actor = await peer.Extension.System.ActorSelection("/system/hypertoken-log-*").ResolveOne(TimeSpan.FromSeconds(30));
+        return (LogHost)((ActorRefWithCell)actor).Underlying.Props.Arguments[0];
+    }
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_store")]
     private static extern ref ILogStore StoreOf(LogHost host);

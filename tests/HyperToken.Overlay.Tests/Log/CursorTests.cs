@@ -120,7 +120,8 @@ public sealed class CursorTests : ServiceTest
         Subscribe(twin);
 
         Assert.Equal([false, true, true], new[] { other, node, twin }.Select(each => ReportOf(each).HasTwin));
-        Assert.All([node, twin], each => Assert.Contains("Another live node", Assert.Single(each.Life.Application.Warnings), StringComparison.Ordinal));
+        Assert.All([node, twin], each =>
+            Assert.Contains("Another live node", Assert.Single(each.Life.Application.Warnings), StringComparison.Ordinal));
     }
 
     [Fact]

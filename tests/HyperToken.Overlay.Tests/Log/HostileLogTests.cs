@@ -210,7 +210,8 @@ public sealed class HostileLogTests : ServiceTest
 
     private static void Receive(ServiceNode node, Envelope envelope, MessageForm form)
     {
-        var entry = new LogEntry(envelope.Stream, envelope.Sequence, envelope.Sequence, node.Life.Parts.LogTime, envelope.Bytes, IsChunked: false);
+        var entry = new LogEntry(
+            envelope.Stream, envelope.Sequence, envelope.Sequence, node.Life.Parts.LogTime, envelope.Bytes, IsChunked: false);
         node.Life.Do(() => node.Life.Parts.StartLog());
         node.Life.Do(() => node.Life.Parts.Signal(new BroadcastsKept(new LogNews([(entry, form)], []), Waits: [], Bytes: 0)));
     }

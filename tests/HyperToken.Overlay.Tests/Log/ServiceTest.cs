@@ -11,7 +11,8 @@ public abstract class ServiceTest
 {
     private protected Service Service { get; } = new() { LinkTimeout = TimeSpan.FromSeconds(1) };
 
-    private protected static IEnumerable<int> NumbersOf(SimulatedSubscriber subscriber) => subscriber.Deliveries.Select(each => (int)each.Message.Number);
+    private protected static IEnumerable<int> NumbersOf(SimulatedSubscriber subscriber) =>
+        subscriber.Deliveries.Select(each => (int)each.Message.Number);
 
     private protected static LogGap GapOf(ServiceNode publisher, ulong first, ulong last) => new(publisher.Life.Contact.Id, first, last);
 

@@ -164,7 +164,8 @@ public sealed class TwoFaultsTests : ServiceTest
         Run(60);
 
         Assert.Equal(old.ToHashSet(), [.. subscriber.Gaps]);
-        Assert.Equal([1, 2, 1, 2, 1, 2, 3, 1, 2, 3], subscriber.Deliveries.GroupBy(each => each.Message.Publisher).SelectMany(all => all, (_, each) => (int)each.Message.Number));
+        Assert.Equal([1, 2, 1, 2, 1, 2, 3, 1, 2, 3],
+            subscriber.Deliveries.GroupBy(each => each.Message.Publisher).SelectMany(all => all, (_, each) => (int)each.Message.Number));
     }
 
     [Fact]

@@ -90,7 +90,7 @@ public sealed class GroupTests
         Assert.Equal((false, isMarked ? 1 : 0), (nodes[0].Confirmed.Contains(delivery), nodes[0].Context.Counters.Repeated));
 
         ConfirmAll(nodes[0]);
-        Assert.True(nodes[0].Confirmed.Contains(delivery));
+        Assert.Contains(delivery, nodes[0].Confirmed);
     }
 
     [Fact]
@@ -104,7 +104,7 @@ public sealed class GroupTests
             nodes[0].Do(router => router.Members.Confirm(nodes[0].Tasks[i].Task));
         }
 
-        Assert.All(deliveries, delivery => Assert.True(nodes[0].Confirmed.Contains(delivery)));
+        Assert.All(deliveries, delivery => Assert.Contains(delivery, nodes[0].Confirmed));
         Assert.Equal(64, nodes[0].Tasks.Count);
     }
 

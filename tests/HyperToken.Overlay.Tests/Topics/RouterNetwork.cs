@@ -174,7 +174,8 @@ internal sealed class RouterNode : IRouterOutput, INodeOutput
 
     void IRouterOutput.Deliver(TopicMessage message, Registration to, bool isForAll) => Heard.Add(TextOf(message));
 
-    void IRouterOutput.Deliver(TopicMessage message, OpenTask task) => Tasks.Add((TextOf(message), task.MayBeRepeatedAt(Context.Now), task));
+    void IRouterOutput.Deliver(TopicMessage message, OpenTask task) =>
+        Tasks.Add((TextOf(message), task.MayBeRepeatedAt(Context.Now), task));
 
     void INodeOutput.Signal(NodeSignal signal)
     {

@@ -79,7 +79,8 @@ public sealed class TopicRouterTests
     [Theory]
     [InlineData((int)Named, "orders", new[] { "before", "order", "away", "newcomer" })]
     [InlineData((int)RegistrationKind.File, "", new[] { "before", "order", "other", "away", "newcomer" })]
-    public void A_topic_should_be_broadcast_with_its_kept_messages_when_a_log_listens_and_while_that_is_away(int kind, string name, string[] expected)
+    public void A_topic_should_be_broadcast_with_its_kept_messages_when_a_log_listens_and_while_that_is_away(
+        int kind, string name, string[] expected)
     {
         var network = new RouterNetwork();
         var nodes = network.Start(2);

@@ -12,7 +12,7 @@ namespace HyperToken.Sqlite;
 /// <param name="tables">The file.</param>
 /// <param name="space">Its room on the disk.</param>
 /// <param name="warn">Hears the rest of a sentence that begins with the file's name.</param>
-internal sealed class BatchWriter(LogTables tables, DiskSpace space, Action<string> warn)
+internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarning warn)
 {
     /// <summary>A smaller file fails instead of deleting: it would lose each message right after accepting it.</summary>
     private const int MinFileBytes = 512 << 10;
@@ -95,7 +95,8 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, Action<stri
             if (canSplit)
                 return false;
 
-            warn($"leaves out a message of {batch.Entries[0].Bytes.Length} bytes, which is too large for the full disk. Make room on it.");
+            warn("too large", $"leaves out a message of {batch.Entries[0].Bytes.Length} bytes, which is too large for the full disk. " +
+                "Make room on it.");
             return true;
         }
     }
@@ -129,8 +130,8 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, Action<stri
             return;
 
         _warnedAt = now;
-        warn($"is on a full disk, so it deletes its oldest messages and keeps only {space.FileBytes >> 10} KiB, less than keep-bytes. " +
-            "Make room on the disk, or lower hypertoken.log.keep-bytes.");
+        warn("full disk", $"is on a full disk, so it deletes its oldest messages and keeps only {space.FileBytes >> 10} KiB, " +
+            "less than keep-bytes. Make room on the disk, or lower hypertoken.log.keep-bytes.");
     }
 
     /// <summary>Returns an upper estimate of the room that a batch takes. A row can waste its own size, but at most a page.</summary>

@@ -50,7 +50,8 @@ internal sealed class HandOverReceiver(
                 return false;
             }
 
-            if (catalog.Find(range.Stream.ToStream()) is not { } stream || (range.First = Math.Max(range.First, stream.Filled + 1)) > range.Last)
+            if (catalog.Find(range.Stream.ToStream()) is not { } stream
+                || (range.First = Math.Max(range.First, stream.Filled + 1)) > range.Last)
                 fetch.Ranges.Dequeue();
             else if (!TryPass(peer, fetch, stream, range))
                 return false;

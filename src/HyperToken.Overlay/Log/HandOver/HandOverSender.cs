@@ -40,7 +40,8 @@ internal sealed class HandOverSender(
             return;
 
         var chosen = Candidates().Where(peer => _receivers.GetValueOrDefault(peer) != Step.Refused).Take(CursorKeepers.Copies).ToArray();
-        foreach (var peer in chosen.Where(each => _receivers.GetValueOrDefault(each) == Step.SendingCursors && keepers.HandOver(cursors.All, each)))
+        var awaitCursors = chosen.Where(each => _receivers.GetValueOrDefault(each) == Step.SendingCursors);
+        foreach (var peer in awaitCursors.Where(each => keepers.HandOver(cursors.All, each)))
             Offer(peer);
 
         HasEnded = chosen.All(peer => _receivers.GetValueOrDefault(peer) == Step.Done) || context.HasCome(_firstDoneAt + GraceAfterFirst);
@@ -49,7 +50,8 @@ internal sealed class HandOverSender(
     /// <summary>Members go by their rank in the directory, because every reader asks that.</summary>
     private IEnumerable<LogPeer> Candidates()
     {
-        var able = partners.Known.Where(peer => peer is { TakesHandOvers: true, IsLinked: true } && (!peer.IsSilent || _receivers.ContainsKey(peer)));
+        var able = partners.Known.Where(
+            peer => peer is { TakesHandOvers: true, IsLinked: true } && (!peer.IsSilent || _receivers.ContainsKey(peer)));
         return context.IsMember ? able.Where(partners.IsMember).OrderBy(peer => LogPartners.DirectoryRankOf(peer.Node!))
             : context.IsPrivate ? able.OrderBy(peer => (!peer.HasFile, !partners.All.Contains(peer)))
             : [];

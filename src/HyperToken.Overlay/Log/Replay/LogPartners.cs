@@ -58,7 +58,8 @@ internal sealed class LogPartners(LogContext context)
     public bool AwaitsHeadsOf(PeerId id) => Find(id) is { IsSurveyed: false, IsSilent: false } peer && All.Contains(peer);
 
     /// <summary>Whether another process has taken a member's address.</summary>
-    public bool HasSuccessor(LogPeer peer) => peer.Node is not null && Known.LastOrDefault(each => each.IsLinked && each.Node == peer.Node) is { } last && last != peer;
+    public bool HasSuccessor(LogPeer peer) =>
+        peer.Node is not null && Known.LastOrDefault(each => each.IsLinked && each.Node == peer.Node) is { } last && last != peer;
 
     /// <summary>Whether a peer is the present process of a member of the cluster.</summary>
     public bool IsMember(LogPeer peer) => _members?.Any(member => member.Node == peer.Node) == true && !HasSuccessor(peer);

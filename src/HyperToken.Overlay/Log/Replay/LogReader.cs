@@ -51,10 +51,14 @@ internal sealed class LogReader(
     /// <summary>Makes the reader want all messages of streams that it does not know yet.</summary>
     public void ForgetStart() => Start = default;
 
-    /// <summary>Turns the start into a position in each stream, also while nobody reads. Returns false if that takes an answer of another log.</summary>
+    /// <summary>
+    /// Turns the start into a position in each stream, also while nobody reads. Returns false if that takes an answer of another log.
+    /// </summary>
     public bool Place()
     {
-        var open = Start == default ? 0 : _behind.Count(track => track.Position.Read == 0 && NextOf(track) is null && track.IsBehind && !track.WasSought);
+        var open = Start == default
+            ? 0
+            : _behind.Count(track => track.Position.Read == 0 && NextOf(track) is null && track.IsBehind && !track.WasSought);
         return open == 0 || Start.Since == Instant.Zero;
     }
 
@@ -136,7 +140,8 @@ internal sealed class LogReader(
                 return entry;
             }
 
-            if (track.IsBehind && !TryPass(track, last: Math.Min(entry?.First - 1 ?? track.Stream.Last, track.Resume?.After ?? ulong.MaxValue)))
+            if (track.IsBehind
+                && !TryPass(track, last: Math.Min(entry?.First - 1 ?? track.Stream.Last, track.Resume?.After ?? ulong.MaxValue)))
                 break;
         }
 
@@ -210,7 +215,8 @@ internal sealed class LogReader(
         if (track.Next > track.Known.Number)
             track.Known = new DatedNumber(track.Stream.Last, track.Stream.GrewAt);
 
-        return track.Hole = new Hole(track.Stream, track.Next, track.Position.Read == 0 ? Start.Since : Instant.Zero, track.Known.At) { AskAt = track.Known.At + Grace };
+        var since = track.Position.Read == 0 ? Start.Since : Instant.Zero;
+        return track.Hole = new Hole(track.Stream, track.Next, since, track.Known.At) { AskAt = track.Known.At + Grace };
     }
 
     /// <summary>
@@ -240,7 +246,8 @@ internal sealed class LogReader(
     /// </summary>
     private bool IsHistory(Track track) =>
         track.Position.Read == 0 && Start.Since < Start.CreatedAt && track.Stream.FirstAt < Start.CreatedAt
-        && (track.Stream.LastAt < Start.CreatedAt || (track.Next == 1 && context.Now - Start.CreatedAt < context.Peer.Broadcast.Repair.Window));
+        && (track.Stream.LastAt < Start.CreatedAt
+            || (track.Next == 1 && context.Now - Start.CreatedAt < context.Peer.Broadcast.Repair.Window));
 }
 
 /// <summary>Where a new reader begins in streams that it has not read yet. One that goes on from a cursor has the default.</summary>

@@ -7,7 +7,8 @@ internal sealed class LogReaders
     private readonly StreamCatalog _catalog;
     private readonly Func<ReaderStart, Action<LogGap>, LogReader> _create;
 
-    public LogReaders(LogContext context, StreamCatalog catalog, LocalLog local, LogPartners partners, PageFetcher fetcher, ChunkCollector chunks)
+    public LogReaders(
+        LogContext context, StreamCatalog catalog, LocalLog local, LogPartners partners, PageFetcher fetcher, ChunkCollector chunks)
     {
         _catalog = catalog;
         _create = (start, onGap) => new LogReader(context, local, partners, fetcher, chunks, start, onGap);

@@ -98,7 +98,8 @@ internal sealed class PageFetcher(LogContext context, LocalLog local, LogPartner
             if (Check(from, hole.Stream, received, begun?.WrittenSpan.ToArray() ?? received.Content.Memory) is not { } entry)
             {
                 context.Counters.Refused++;
-                context.Warn(nameof(PageFetcher), $"The log of {from.Contact} has sent a message that is damaged, too long or not signed by its publisher.");
+                context.Warn(nameof(PageFetcher),
+                    $"The log of {from.Contact} has sent a message that is damaged, too long or not signed by its publisher.");
                 break;
             }
 

@@ -9,7 +9,9 @@ namespace HyperToken.Overlay.Log;
 /// </summary>
 internal sealed class StreamEnds
 {
-    /// <summary>A process that is seen to be gone this soon after its last answer has crashed. A cluster takes longer to down one that is cut off.</summary>
+    /// <summary>
+    /// A process that is seen to be gone this soon after its last answer has crashed. A cluster takes longer to down one that is cut off.
+    /// </summary>
     private static readonly TimeSpan CrashLimit = TimeSpan.FromSeconds(20);
 
     private readonly LogContext _context;
@@ -64,7 +66,8 @@ internal sealed class StreamEnds
     public void OnHead(LogStream stream, Head head)
     {
         var isHeard = _watched.TryGetValue(stream, out var watch) && watch.Publisher is { IsSilent: false };
-        var isBetter = (StreamEnd)head.End == StreamEnd.Complete || ((StreamEnd)head.End == StreamEnd.Lost && stream.End < StreamEnd.Lost && !isHeard);
+        var isBetter = (StreamEnd)head.End == StreamEnd.Complete
+            || ((StreamEnd)head.End == StreamEnd.Lost && stream.End < StreamEnd.Lost && !isHeard);
         if (isBetter && head.Last >= stream.Last && stream != Running)
             _catalog.SetEnd(stream, (StreamEnd)head.End);
     }
@@ -90,12 +93,15 @@ internal sealed class StreamEnds
             return StreamEnd.Complete;
 
         // It lives, but is no partner any more. Its new partners watch it.
-        if (stream.Publisher is { } id && _partners.Find(id) is { IsSilent: false } linked && !_partners.All.Contains(linked) && !_partners.HasSuccessor(linked))
+        if (stream.Publisher is { } id && _partners.Find(id) is { IsSilent: false } linked && !_partners.All.Contains(linked)
+            && !_partners.HasSuccessor(linked))
             return StreamEnd.Unknown;
 
         // No cluster says that a free peer is gone for good, so it gets as long as its messages would last.
         var limit = _context.Settings.GapTimeout + (_context.IsMember ? TimeSpan.Zero : _context.Peer.Broadcast.Repair.Window);
-        return _context.Now >= Instant.Max(Instant.Max(heardAt + CrashLimit, stream.GrewAt), _inTouchSince) + limit ? StreamEnd.Lost : StreamEnd.Watched;
+        return _context.Now >= Instant.Max(Instant.Max(heardAt + CrashLimit, stream.GrewAt), _inTouchSince) + limit
+            ? StreamEnd.Lost
+            : StreamEnd.Watched;
     }
 
     private void OnChanged(LogStream stream)

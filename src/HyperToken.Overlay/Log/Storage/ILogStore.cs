@@ -4,6 +4,11 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Overlay.Log;
 
+/// <summary>Hears of trouble that a store has overcome.</summary>
+/// <param name="kind">A few fixed words. Warnings are limited for each kind, so a frequent one cannot hide another.</param>
+/// <param name="text">The text for the operator.</param>
+internal delegate void StoreWarning(string kind, string text);
+
 /// <summary>Keeps one peer's log over restarts. One thread calls it at a time. A call that fails throws an <see cref="IOException"/>.</summary>
 internal interface ILogStore : IDisposable
 {

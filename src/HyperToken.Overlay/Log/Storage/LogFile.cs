@@ -49,7 +49,8 @@ internal sealed class LogFile
     public Instant NextDeadline => _waiting.Count > 0 ? Instant.Zero : _writeAt;
 
     public IReadOnlyList<LogEntry> Read(LogStream stream, ulong from, int bytes) =>
-        [.. (Try(() => _store.Read(stream.Id, from, bytes)) ?? []).Select(entry => entry.At > _context.Now ? entry with { At = _context.StartedAt } : entry)];
+        [.. (Try(() => _store.Read(stream.Id, from, bytes)) ?? [])
+            .Select(entry => entry.At > _context.Now ? entry with { At = _context.StartedAt } : entry)];
 
     public DatedNumber LastBefore(LogStream stream, Instant time) => Try(() => _store.LastBefore(stream.Id, time));
 

@@ -44,7 +44,9 @@ internal sealed class LogMemory(LogContext context, KeptCursors cursors, LogPart
         }
     }
 
-    /// <summary>Lets go of the overdue entries that have been read, and warns of a backlog that will soon be too large. Call it now and then.</summary>
+    /// <summary>
+    /// Lets go of the overdue entries that have been read, and warns of a backlog that will soon be too large. Call it now and then.
+    /// </summary>
     public void Review()
     {
         _backlogs = null;
@@ -70,8 +72,9 @@ internal sealed class LogMemory(LogContext context, KeptCursors cursors, LogPart
 
         context.Warn(
             nameof(WarnOfBacklog),
-            $"The backlog of {Backlogs.ReaderOf(unread[0]).Describe()} fills more than half of this node's room for messages. When that is " +
-            "full, the oldest become a gap. Speed up the subscriber, set hypertoken.log.path, or raise the limits in hypertoken.broadcast.repair.");
+            $"The backlog of {Backlogs.ReaderOf(unread[0]).Describe()} fills more than half of this node's room for messages. " +
+            "When that is full, the oldest become a gap. Speed up the subscriber, set hypertoken.log.path, " +
+            "or raise the limits in hypertoken.broadcast.repair.");
     }
 
     private void Remove((LogStream Stream, LogEntry Entry, Instant AddedAt) kept)

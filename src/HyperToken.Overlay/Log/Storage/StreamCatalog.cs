@@ -34,7 +34,8 @@ internal sealed class StreamCatalog(LogContext context)
         if (_streams.Count == MaxStreams)
         {
             context.Counters.Dropped++;
-            context.Warn(nameof(MaxStreams), $"The log follows at most {MaxStreams} lives of publishers, and forgets the oldest with its messages.");
+            context.Warn(
+                nameof(MaxStreams), $"The log follows at most {MaxStreams} lives of publishers, and forgets the oldest with its messages.");
             Forget(All.MinBy(stream => (stream.IsProven, stream.ForgetAt))!);
         }
 

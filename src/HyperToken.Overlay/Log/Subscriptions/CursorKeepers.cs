@@ -136,7 +136,8 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
     /// <summary>Goes on sending cursors to a peer. Returns true when it has them all.</summary>
     public bool HandOver(IEnumerable<KeptCopy> copies, LogPeer to)
     {
-        foreach (var copy in copies.Where(each => Shares(each.Cursor.Name, to) && each.HandedTo.Add(to)).Take(MaxHandOvers - to.CursorsInFlight))
+        var due = copies.Where(each => Shares(each.Cursor.Name, to) && each.HandedTo.Add(to));
+        foreach (var copy in due.Take(MaxHandOvers - to.CursorsInFlight))
         {
             to.CursorsInFlight++;
             requests.Ask(to, new LogMessage { KeepCursor = copy.Cursor }, answer =>

@@ -52,7 +52,9 @@ internal sealed class CursorLineage
         TakeMarks(found);
     }
 
-    /// <summary>The time up to which all messages are marked, because an earlier life may have gone beyond the leases that were found.</summary>
+    /// <summary>
+    /// The time up to which all messages are marked, because an earlier life may have gone beyond the leases that were found.
+    /// </summary>
     public Instant MarkUntil { get; private set; }
 
     /// <summary>It is said for as long as the messages of a lost cursor would be kept.</summary>

@@ -6,7 +6,8 @@ namespace HyperToken.Overlay.Log;
 /// Saves one subscription's cursor. Beside each position stands a lease: the subscription delivers no further until it has saved a
 /// longer one. After a crash, the messages between position and lease are therefore the only ones that may come twice.
 /// </summary>
-internal sealed class CursorWriter(LogContext context, CursorKeepers keepers, CursorLineage lineage, LogReader reader, DeliveryWindow window, OpenGaps gaps)
+internal sealed class CursorWriter(
+    LogContext context, CursorKeepers keepers, CursorLineage lineage, LogReader reader, DeliveryWindow window, OpenGaps gaps)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
@@ -59,7 +60,8 @@ internal sealed class CursorWriter(LogContext context, CursorKeepers keepers, Cu
 
         cursor.Gaps.Add(gaps.All.Select(gap => gap.ToSaved()));
         LogPeer[] current = [.. keepers.CurrentOf(cursor.Name)];
-        if (_saved is { } saved && SaysTheSame(saved.Cursor, cursor) && saved.Keepers.SequenceEqual(current) && !IsReminderDue(saved.At, wantsMore))
+        if (_saved is { } saved && SaysTheSame(saved.Cursor, cursor) && saved.Keepers.SequenceEqual(current)
+            && !IsReminderDue(saved.At, wantsMore))
             return;
 
         _saving = cursor;
@@ -85,7 +87,8 @@ internal sealed class CursorWriter(LogContext context, CursorKeepers keepers, Cu
     }
 
     private static bool SaysTheSame(Cursor one, Cursor other) =>
-        one.Streams.Equals(other.Streams) && one.Gaps.Equals(other.Gaps) && (one.MarkUntil, one.IsRunning) == (other.MarkUntil, other.IsRunning);
+        one.Streams.Equals(other.Streams) && one.Gaps.Equals(other.Gaps)
+            && (one.MarkUntil, one.IsRunning) == (other.MarkUntil, other.IsRunning);
 
     /// <summary>Keepers hold a backlog only for a cursor that they have got lately.</summary>
     private bool IsReminderDue(Instant savedAt, bool wantsMore) =>

@@ -87,7 +87,8 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
     private bool TryLoad(CursorName name)
     {
         byte[]? bytes = null;
-        if (file is not null && !(name.IsGroup ? file.TryReadCursor(FileKeyOf(name), out bytes) : file.TryReadCursor(MemberKeyOf(name), out bytes)))
+        if (file is not null
+            && !(name.IsGroup ? file.TryReadCursor(FileKeyOf(name), out bytes) : file.TryReadCursor(MemberKeyOf(name), out bytes)))
             return false;
         if (Parse(bytes) is not { } cursor)
             return true;

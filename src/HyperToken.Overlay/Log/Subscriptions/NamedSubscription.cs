@@ -1,7 +1,6 @@
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire.Messages;
-using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Log;
 
@@ -33,7 +32,8 @@ internal sealed class NamedSubscription
     private bool _isDrained;
     private bool _hasMore;
 
-    public NamedSubscription(LogContext context, SubscriptionKey key, ReaderStart start, StreamCatalog catalog, CursorKeepers keepers, LogReaders readers)
+    public NamedSubscription(
+        LogContext context, SubscriptionKey key, ReaderStart start, StreamCatalog catalog, CursorKeepers keepers, LogReaders readers)
     {
         (_context, Key, _start, _catalog, _keepers, _readers) = (context, key, start, catalog, keepers, readers);
         var node = key.IsGroup ? "" : context.Settings.NodeName;
@@ -52,7 +52,8 @@ internal sealed class NamedSubscription
     /// <summary>Whether it has stopped, and has saved its cursor or given up.</summary>
     public bool HasEnded { get; private set; }
 
-    public Instant NextDeadline => _hasMore ? Instant.Zero : _placeBy > _context.Now ? _placeBy : _running?.Writer.NextDeadline ?? Instant.Never;
+    public Instant NextDeadline =>
+        _hasMore ? Instant.Zero : _placeBy > _context.Now ? _placeBy : _running?.Writer.NextDeadline ?? Instant.Never;
 
     private bool IsDelivering => _subscriber.IsAttached && !IsStopping;
 
@@ -119,20 +120,25 @@ internal sealed class NamedSubscription
             : _running.Writer.HasFailed ? SubscriptionState.CursorNotSaved
             : SubscriptionState.Running;
         var name = Key.IsGroup ? $"{Key.Name} (group)" : Key.Name;
-        return new SubscriptionReport(Key.Topic, name, state, (long)behind, _context.Now - oldest, _window.Unconfirmed.Count(), _subscriber.GapCount)
+        return new SubscriptionReport(
+            Key.Topic, name, state, (long)behind, _context.Now - oldest, _window.Unconfirmed.Count(), _subscriber.GapCount)
         {
             MayHaveLostCursor = _running?.Lineage.MayHaveLostEarlier == true,
         };
     }
 
-    /// <summary>Only a new subscription has a start in time. With a cursor, positions alone decide, so no clock can skip a message.</summary>
+    /// <summary>
+    /// Only a new subscription has a start in time. With a cursor, positions alone decide, so no clock can skip a message.
+    /// </summary>
     private Running Begin()
     {
         var found = _search.Take();
         var isIncomplete = found is null ? _search.IsDamaged : MayHaveForgotten(found);
         var reader = _readers.Open(found is null ? _start : default, _subscriber.OnGap);
         var lineage = new CursorLineage(_context, _catalog, reader, _search, found);
-        var origin = found is not null ? SubscriptionOrigin.Cursor : _search.IsCertain ? SubscriptionOrigin.New : SubscriptionOrigin.NewOrLost;
+        var origin = found is not null
+            ? SubscriptionOrigin.Cursor
+            : _search.IsCertain ? SubscriptionOrigin.New : SubscriptionOrigin.NewOrLost;
         _placeBy = found is null && !IsStopping ? _context.Now + LogRequests.Timeout : Instant.Zero;
         _context.Signal(new CursorSought(Key, origin));
         ReportGapsOf(found, isIncomplete);
@@ -262,7 +268,8 @@ internal sealed class NamedSubscription
         {
             _context.Warn(
                 $"stop {Key}",
-                $"Subscription {Key} stops with {open} unconfirmed messages, which will come again. Lower hypertoken.log.max-unconfirmed for slow subscribers.");
+                $"Subscription {Key} stops with {open} unconfirmed messages, which will come again. " +
+                "Lower hypertoken.log.max-unconfirmed for slow subscribers.");
         }
 
         if (isDrained && !_isDrained)

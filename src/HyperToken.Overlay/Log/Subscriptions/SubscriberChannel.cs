@@ -3,7 +3,9 @@ using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Log;
 
-/// <summary>Sends one subscription's messages and gaps to its present subscriber, and sends them again until they are confirmed or heard.</summary>
+/// <summary>
+/// Sends one subscription's messages and gaps to its present subscriber, and sends them again until they are confirmed or heard.
+/// </summary>
 internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key, DeliveryWindow window)
 {
     private StartSubscription? _subscriber;
@@ -49,7 +51,8 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         if (_subscriber is not { MayLoseMessages: true } || !window.TakeTimeout())
             return;
 
-        context.Warn($"{key}", $"Subscription {key} has not confirmed a message in time, and gets it again. Does the subscriber call Confirm()?");
+        context.Warn(
+            $"{key}", $"Subscription {key} has not confirmed a message in time, and gets it again. Does the subscriber call Confirm()?");
         Redeliver();
     }
 
@@ -91,7 +94,8 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
 
     private static string Describe(LogGap gap) => gap switch
     {
-        { Last: 0, Publisher: { } publisher } => $"may have missed the last messages of {publisher.ShortId}, which has ended while no node heard it",
+        { Last: 0, Publisher: { } publisher } =>
+            $"may have missed the last messages of {publisher.ShortId}, which has ended while no node heard it",
         { Last: 0 } => "has missed an unknown number of broadcasts, which no peer keeps any more",
         { First: 0 } => $"has missed {gap.Last} objects that {gap.Publisher?.ShortId} has dropped before it heard of the subscription",
         _ => $"has missed broadcasts {gap.First} to {gap.Last} of {gap.Publisher?.ShortId ?? "a publisher"}, which no peer keeps any more",

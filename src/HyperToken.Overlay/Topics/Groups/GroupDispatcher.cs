@@ -50,7 +50,8 @@ internal sealed class GroupDispatcher(TopicContext context, Registry registry, R
     /// The time until which no other node can have taken the group over. That is what a dispatcher cannot know after a pause or across a
     /// cut, so it then marks what it hands out. Outside a cluster, only the end of a session lets another node take over.
     /// </summary>
-    public Instant SoleUntil => Members.Select(member => member.Node.Session?.ReachedAt ?? Instant.Never).DefaultIfEmpty(Instant.Never).Min()
+    public Instant SoleUntil =>
+        Members.Select(member => member.Node.Session?.ReachedAt ?? Instant.Never).DefaultIfEmpty(Instant.Never).Min()
         + (context.Self.Member.Length > 0 ? TakeOverAfter : context.Repair.Window);
 
     private Registration Claim => new(RegistrationKind.Dispatcher, topic, name);

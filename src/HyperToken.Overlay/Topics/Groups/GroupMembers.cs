@@ -2,7 +2,9 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Topics;
 
-/// <summary>Hands dispatchers' messages to the members of groups on this node, keeps their leases, and reports what has become of each.</summary>
+/// <summary>
+/// Hands dispatchers' messages to the members of groups on this node, keeps their leases, and reports what has become of each.
+/// </summary>
 internal sealed class GroupMembers(TopicContext context, IRouterOutput output, SessionTable sessions, Registry registry)
 {
     private readonly Dictionary<(TopicNode Dispatcher, ulong Number), OpenTask> _open = [];

@@ -35,7 +35,8 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions, Re
         TakenBack,
     }
 
-    public void Add(GroupDispatcher group, MessageDelivered delivered) => _waiting.Add(new Job(group, delivered) { IsMarked = delivered.MayBeRepeated });
+    public void Add(GroupDispatcher group, MessageDelivered delivered) =>
+        _waiting.Add(new Job(group, delivered) { IsMarked = delivered.MayBeRepeated });
 
     /// <summary>
     /// Drops the messages of a group whose subscription has ended. Returns true when no member can read one as unmarked any more, so that
@@ -158,13 +159,15 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions, Re
     private void Renew(TopicNode node, GroupDispatcher group, IEnumerable<Assignment> assignments)
     {
         var until = LeaseEndOf(group);
-        if (assignments.All(each => each.LeaseUntil + (RenewInterval / 2) > until) || node.Session?.HeardAt + (2 * RenewInterval) < context.Now)
+        if (assignments.All(each => each.LeaseUntil + (RenewInterval / 2) > until)
+            || node.Session?.HeardAt + (2 * RenewInterval) < context.Now)
             return;
 
         foreach (var assignment in assignments)
             assignment.LeaseUntil = Instant.Max(assignment.LeaseUntil, until);
 
-        sessions.Send(node, new SessionItem { Renewal = new LeaseRenewal { Topic = group.Key.Topic, Group = group.Key.Name, Until = node.TimeOf(until) } });
+        var renewal = new LeaseRenewal { Topic = group.Key.Topic, Group = group.Key.Name, Until = node.TimeOf(until) };
+        sessions.Send(node, new SessionItem { Renewal = renewal });
     }
 
     private Instant LeaseEndOf(GroupDispatcher group) => Instant.Min(context.Now + LeaseTime, group.SoleUntil);
@@ -177,7 +180,8 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions, Re
     {
         var until = LeaseEndOf(job.Group);
         job.IsMarked |= until <= context.Now;
-        var assignment = new Assignment(++_lastNumber, job, member) { Since = context.Now, LeaseUntil = job.IsMarked ? Instant.Zero : until };
+        var assignment =
+            new Assignment(++_lastNumber, job, member) { Since = context.Now, LeaseUntil = job.IsMarked ? Instant.Zero : until };
         _assignments.Add(assignment.Number, assignment);
         CheckBy(context.Now + context.Log.ConfirmTimeout);
         LoadOf(member).Open++;
@@ -196,7 +200,8 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions, Re
 
     private void CheckBy(Instant time) => _checkAt = Instant.EarliestOf(_checkAt, time, context.Now + RenewInterval);
 
-    private void Settle(Job job, DeliveryOutcome outcome) => context.Signal(new DeliverySettled(job.Group.Key, job.Delivered.Delivery, outcome));
+    private void Settle(Job job, DeliveryOutcome outcome) =>
+        context.Signal(new DeliverySettled(job.Group.Key, job.Delivered.Delivery, outcome));
 
     private void Remove(Assignment assignment)
     {

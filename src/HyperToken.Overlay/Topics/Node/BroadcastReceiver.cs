@@ -3,7 +3,9 @@ using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Topics;
 
-/// <summary>Hands broadcast objects to the subscribers of this node: at once, in their publisher's order, or from the recent past.</summary>
+/// <summary>
+/// Hands broadcast objects to the subscribers of this node: at once, in their publisher's order, or from the recent past.
+/// </summary>
 internal sealed class BroadcastReceiver
 {
     /// <summary>Longer than a peer needs to fetch what it has missed while it was cut off.</summary>
@@ -43,7 +45,9 @@ internal sealed class BroadcastReceiver
             _inbox.Advance(_context.Now, _deliverInOrder);
     }
 
-    /// <summary>Gives a new subscriber the earlier objects. It gets the later ones as all others do, so none is missing or comes twice.</summary>
+    /// <summary>
+    /// Gives a new subscriber the earlier objects. It gets the later ones as all others do, so none is missing or comes twice.
+    /// </summary>
     public void Replay(IReadOnlyList<EnvelopeBody> recent, AddSubscriber request)
     {
         HostRef[] receiver = [request.Subscriber];

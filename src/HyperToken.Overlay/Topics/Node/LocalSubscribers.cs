@@ -29,7 +29,8 @@ internal sealed class LocalSubscribers(TopicRouter router)
     /// <summary>Adds a subscriber, or changes when it gets objects.</summary>
     public void Add(Registration wanted, HostRef subscriber, bool isAtOnce)
     {
-        var registration = Find(wanted, subscriber) ?? (wanted.Kind == RegistrationKind.Member ? wanted with { Member = ++_lastMember } : wanted);
+        var registration =
+            Find(wanted, subscriber) ?? (wanted.Kind == RegistrationKind.Member ? wanted with { Member = ++_lastMember } : wanted);
         if (!_audiences.TryGetValue(registration, out var audience))
         {
             _audiences.Add(registration, audience = new Audience());
@@ -72,7 +73,9 @@ internal sealed class LocalSubscribers(TopicRouter router)
         }
     }
 
-    /// <summary>Returns the subscribers of a topic, each once however many of its patterns match. The next search overwrites them.</summary>
+    /// <summary>
+    /// Returns the subscribers of a topic, each once however many of its patterns match. The next search overwrites them.
+    /// </summary>
     /// <param name="topic">The topic.</param>
     /// <param name="isAtOnce">Chooses those that want objects at once, or those that want them in order. Null chooses both.</param>
     public ReadOnlySpan<HostRef> Of(string topic, bool? isAtOnce)

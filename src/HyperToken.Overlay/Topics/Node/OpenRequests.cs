@@ -16,7 +16,9 @@ internal sealed class OpenRequests(TopicContext context, TopicRouter router)
         /// <summary>A listing waits until the router has heard the other nodes.</summary>
         AwaitListeners,
 
-        /// <summary>The last step of both, and the only one of a new subscriber: all nodes confirm that they know each other's changes.</summary>
+        /// <summary>
+        /// The last step of both, and the only one of a new subscriber: all nodes confirm that they know each other's changes.
+        /// </summary>
         AwaitSync,
 
         /// <summary>A member that leaves may still confirm its messages. Afterwards other members get them.</summary>

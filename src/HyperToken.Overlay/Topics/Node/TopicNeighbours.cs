@@ -45,7 +45,8 @@ internal sealed class TopicNeighbours(TopicContext context, TopicRouter router)
         }
     }
 
-    public void Send(PeerId to, SessionPacket packet) => context.Signal(new SendPacket(to, packet, _links.GetValueOrDefault(to)?.Link ?? HostRef.None));
+    public void Send(PeerId to, SessionPacket packet) =>
+        context.Signal(new SendPacket(to, packet, _links.GetValueOrDefault(to)?.Link ?? HostRef.None));
 
     /// <summary>Beyond the peer's limit, each new link would close another one.</summary>
     public void Connect(Contact to)

@@ -103,7 +103,8 @@ internal sealed class Registry(TopicContext context)
         _absentLogs[topic] = Instant.Max(_absentLogs.GetValueOrDefault(topic), context.Now + stillFor);
     }
 
-    private static bool IsOfLog(Listener listener) => listener.Registration is { NeedsBroadcast: true, Kind: not RegistrationKind.OlderPeer };
+    private static bool IsOfLog(Listener listener) =>
+        listener.Registration is { NeedsBroadcast: true, Kind: not RegistrationKind.OlderPeer };
 
     private bool IsAbsent(string topic) => _absentLogs.GetValueOrDefault(topic) > context.Now;
 

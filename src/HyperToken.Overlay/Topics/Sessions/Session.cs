@@ -61,7 +61,9 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
     /// <summary>The time at which the last packet arrived.</summary>
     public Instant HeardAt { get; private set; }
 
-    /// <summary>The time at which the latest packet left that is known to have arrived. Unlike the other time, a pause cannot make it too late.</summary>
+    /// <summary>
+    /// The time at which the latest packet left that is known to have arrived. Unlike the other time, a pause cannot make it too late.
+    /// </summary>
     public Instant ReachedAt { get; private set; }
 
     /// <summary>Whether <see cref="ReachedAt"/> has to stay recent. Otherwise the probes of one side are enough for both.</summary>

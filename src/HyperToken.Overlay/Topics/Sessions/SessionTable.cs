@@ -184,7 +184,8 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
             Remove(node, hasLeft: false);
 
         // A process whose clock was set back has a lower life than the one that it has replaced.
-        foreach (var node in Nodes.Where(each => each is { IsSilent: true, Member.Length: > 0 } && Nodes.Any(other => Replaces(other, each))).ToArray())
+        var silentMembers = Nodes.Where(each => each is { IsSilent: true, Member.Length: > 0 });
+        foreach (var node in silentMembers.Where(each => Nodes.Any(other => Replaces(other, each))).ToArray())
             RemoveForGood(node, hasLeft: false);
         foreach (var id in _ended.Where(each => each.Value.Until <= context.Now).Select(each => each.Key).ToArray())
             _ended.Remove(id);
