@@ -21,6 +21,7 @@ public sealed class SubscriptionOptionTests : IDisposable
         using (var late = NodeProcess.Start([.. subscriber, "--since", "all"]))
         {
             await late.ShowsAsync("subscribed");
+            await late.LogsAsync("Subscription 'billing' has no earlier cursor, and begins anew. That is right at its first start.");
             await late.Input.WriteLineAsync("own");
             await publisher.ShowsAsync("own");
             await publisher.Input.WriteLineAsync("live");
@@ -33,6 +34,7 @@ public sealed class SubscriptionOptionTests : IDisposable
             await unwritable.LogsAsync("Subscription 'billing' waits, because standard output cannot be written");
             using var status = NodeProcess.Start("status", Ready(publisher, "admin"), "--watch", "1");
             await status.ShowsAsync("\nbilling ");
+            await status.ShowsAsync("billing on shop has begun anew");
             Assert.Matches(@"(?m)^billing +– +shop +\w+ +[1-9]", status.Output);
             await unwritable.SignalAsync("TERM");
             await unwritable.ExitAsync();

@@ -13,7 +13,7 @@ internal sealed class CursorTable(Statements sql, Action<string> onDamage)
     public const string Schema = """
         CREATE TABLE cursors (
             topic TEXT NOT NULL,        -- empty for the handler of a peer
-            name TEXT NOT NULL,
+            name TEXT NOT NULL,         -- begins with a line break for a group
             saved_at INTEGER NOT NULL,
             checksum INTEGER NOT NULL,
             cursor BLOB NOT NULL,       -- see log.proto
@@ -23,9 +23,10 @@ internal sealed class CursorTable(Statements sql, Action<string> onDamage)
 
     private const string OfKey = "WHERE topic = ?1 AND name = ?2";
 
-    public bool IsEmpty() => Count() == 0;
+    /// <summary>Whether there is a cursor that is not a group's. Those may come from other nodes.</summary>
+    public bool HasOwn() => sql["SELECT count(*) FROM cursors WHERE substr(name, 1, 1) <> char(10)"].Scalar() > 0;
 
-    public bool IsFull() => Count() >= MaxCursors;
+    public bool IsFull() => sql["SELECT count(*) FROM cursors"].Scalar() >= MaxCursors;
 
     /// <inheritdoc cref="ILogStore.ReadCursor"/>
     public byte[]? Read(SubscriptionKey key)
@@ -55,8 +56,6 @@ internal sealed class CursorTable(Statements sql, Action<string> onDamage)
 
         int Run(string text) => For(key, text).With(now).With(Checksum.Of(cursor)).With(cursor).Run();
     }
-
-    private long Count() => sql["SELECT count(*) FROM cursors"].Scalar();
 
     private Statement For(SubscriptionKey key, string text) => sql[text].With(key.Topic).With(key.Name);
 }

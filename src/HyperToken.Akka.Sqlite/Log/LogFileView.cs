@@ -1,6 +1,7 @@
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Topics;
 using HyperToken.Storage;
 using Microsoft.Data.Sqlite;
 using static SQLitePCL.raw;
@@ -98,7 +99,8 @@ internal sealed class LogFileView(string path, DateTimeOffset since, Action<Enve
         if (messages is null)
             warn($"The log file {_path} has a row that this version cannot decode, which is left out.");
 
-        foreach (var message in (messages ?? []).Where(each => IsFirstTime((entry.Stream, each.Sequence))))
+        var withContent = (messages ?? []).Where(each => !LateBroadcast.HasNoObject(each));
+        foreach (var message in withContent.Where(each => IsFirstTime((entry.Stream, each.Sequence))))
             onMessage(message, DateTime.UnixEpoch + (entry.At - Instant.Zero));
     }
 

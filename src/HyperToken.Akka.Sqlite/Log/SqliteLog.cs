@@ -46,7 +46,7 @@ internal sealed class SqliteLog : ILogStore
             var space = new DiskSpace(Connection, _sql, _walBytes);
             _tables = new LogTables(Connection, _sql, space, settings, Warn);
             _writer = new BatchWriter(_tables, space, Warn);
-            _hadCursors = !_tables.Cursors.IsEmpty();
+            _hadCursors = _tables.Cursors.HasOwn();
         }
         catch (Exception failure)
         {

@@ -52,7 +52,7 @@ internal sealed class ComponentActor(ComponentHost host) : UntypedActor, IWithTi
         switch (message)
         {
             case NodeMessages batch:
-                HandleAll(batch, now);
+                batch.HandleAll(signal => host.Handle(signal, now));
                 break;
             case NodeMessage single:
                 host.Handle(single.From(Sender), now);
@@ -73,26 +73,6 @@ internal sealed class ComponentActor(ComponentHost host) : UntypedActor, IWithTi
         }
 
         EndInput();
-    }
-
-    /// <summary>A crash costs one signal, as it would if each had come alone.</summary>
-    private void HandleAll(NodeMessages batch, Overlay.Instant now)
-    {
-        List<Exception>? failures = null;
-        foreach (var signal in batch.Signals)
-        {
-            try
-            {
-                host.Handle(signal, now);
-            }
-            catch (Exception failure)
-            {
-                (failures ??= []).Add(failure);
-            }
-        }
-
-        if (failures is not null)
-            throw new AggregateException(failures);
     }
 
     private void EndInput()

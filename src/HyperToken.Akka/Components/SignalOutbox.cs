@@ -44,7 +44,28 @@ internal sealed class SignalOutbox : INodeOutput
 }
 
 /// <summary>Carries signals from one part of a node to another. It may come after its receiver has stopped.</summary>
-internal sealed record NodeMessages(List<NodeSignal> Signals) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
+internal sealed record NodeMessages(List<NodeSignal> Signals) : IDeadLetterSuppression, INoSerializationVerificationNeeded
+{
+    /// <summary>Throws only after the last signal, so a crash costs one of them, as it would if each had come alone.</summary>
+    public void HandleAll(Action<NodeSignal> handle)
+    {
+        List<Exception>? failures = null;
+        foreach (var signal in Signals)
+        {
+            try
+            {
+                handle(signal);
+            }
+            catch (Exception failure)
+            {
+                (failures ??= []).Add(failure);
+            }
+        }
+
+        if (failures is not null)
+            throw new AggregateException(failures);
+    }
+}
 
 /// <summary>Carries one signal from the application or the cluster.</summary>
 internal sealed record NodeMessage(NodeSignal Signal) : IDeadLetterSuppression, INoSerializationVerificationNeeded

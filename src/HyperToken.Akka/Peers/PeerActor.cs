@@ -8,6 +8,7 @@ using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wiring;
 using HyperToken.Publishing;
 
 namespace HyperToken.Peers;
@@ -99,14 +100,7 @@ internal sealed partial class PeerActor : UntypedActor, IWithTimers, IPeerOutput
                 Send(send.To, send.Frame);
                 break;
             case NodeMessages batch:
-                foreach (var signal in batch.Signals)
-                {
-                    if (signal is LogHandedOver)
-                        _departure.OnHandedOver();
-                    else
-                        Parts.Handle(signal, ActorRefs.Nobody, _now, this);
-                }
-
+                batch.HandleAll(OnPartSignal);
                 break;
             case NodeMessage single:
                 Parts.Handle(single.Signal, Sender, _now, this);
@@ -167,6 +161,14 @@ internal sealed partial class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         }
 
         EndTurn();
+    }
+
+    private void OnPartSignal(NodeSignal signal)
+    {
+        if (signal is LogHandedOver)
+            _departure.OnHandedOver();
+        else
+            Parts.Handle(signal, ActorRefs.Nobody, _now, this);
     }
 
     /// <summary>Hands subscribers what this turn has brought, and lets the publisher make its next pack.</summary>

@@ -123,6 +123,7 @@ internal sealed class LogComponent : INodeComponent
                 break;
             case PeerCrashed crashed:
                 _copies.FailAll(crashed.Cause);
+                _handOver.Cancel();
                 break;
             case HandOverLog:
                 _ends.CloseOwn();

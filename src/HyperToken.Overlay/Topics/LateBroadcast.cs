@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
 
@@ -22,7 +23,19 @@ internal readonly record struct LateBroadcast(TimeSpan Delay, ulong Dropped)
         return delay == 0 && dropped == 0 ? null : new LateBroadcast(TimeSpan.FromMilliseconds((long)delay), dropped);
     }
 
+    public static bool HasNoObject(EnvelopeBody message) =>
+        message is { Type: TopicMessage.MessageType, ClientId: null } && Of(message.Payload) is { Dropped: > 0 };
+
     /// <summary>Adds the description to a payload. Protobuf merges the fields of messages that follow each other.</summary>
     public byte[] AddTo(ReadOnlySpan<byte> payload) =>
-        [.. payload, .. new TopicPayload { DelayMillis = (ulong)Delay.TotalMilliseconds, Dropped = Dropped }.ToByteArray()];
+        [.. payload, .. Write(new() { DelayMillis = (ulong)Delay.TotalMilliseconds })];
+
+    /// <summary>
+    /// Returns the payload that stands for the dropped objects. Their number comes first, because earlier versions find a topic's objects
+    /// by the first field, and would report this one as unreadable.
+    /// </summary>
+    public byte[] InsteadOfObjects(string topic) =>
+        AddTo([.. Write(new() { Dropped = Dropped }), .. Write(new() { Topic = topic, IsSelective = true })]);
+
+    private static byte[] Write(TopicPayload fields) => fields.ToByteArray();
 }

@@ -20,6 +20,9 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
     /// <summary>More than the bytes that <see cref="LateBroadcast"/> adds to a payload.</summary>
     private const int LateBytes = 16;
 
+    private const string TooManyTopics = "This node has published too many selective topics to count the expired objects of each. " +
+        "A named subscription or group that is unknown here may miss some without a gap.";
+
     private readonly Queue<Kept> _kept = [];
     private readonly Dictionary<string, (ulong Count, Instant LastAt)> _dropped = [];
     private readonly Queue<string> _countedTopics = [];
@@ -85,8 +88,7 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
         foreach (var (topic, (count, lastAt)) in _dropped.Where(each => each.Value.Count > 0 && registry.IsLogged(each.Key)).ToArray())
         {
             _dropped[topic] = default;
-            output.Broadcast(
-                new LateBroadcast(context.Now - lastAt, count).AddTo(new TopicPayload { Topic = topic, IsSelective = true }.ToByteArray()));
+            output.Broadcast(new LateBroadcast(context.Now - lastAt, count).InsteadOfObjects(topic));
         }
 
         foreach (var kept in _kept.Where(each => !each.IsBroadcast && registry.IsLogged(each.Topic)))
@@ -108,8 +110,8 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
     {
         if (!_dropped.TryGetValue(kept.Topic, out var known))
             _countedTopics.Enqueue(kept.Topic);
-        if (_countedTopics.Count > MaxCountedTopics)
-            _dropped.Remove(_countedTopics.Dequeue());
+        if (_countedTopics.Count > MaxCountedTopics && _dropped.Remove(_countedTopics.Dequeue(), out var forgotten) && forgotten.Count > 0)
+            context.Drop(1, nameof(MaxCountedTopics), TooManyTopics);
 
         _dropped[kept.Topic] = (known.Count + 1, kept.At);
     }

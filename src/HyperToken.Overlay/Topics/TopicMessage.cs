@@ -35,10 +35,11 @@ public sealed record TopicMessage(string Topic, int SerializerId, string Manifes
         TraceParent = TraceParent,
     }.ToByteArray();
 
-    /// <summary>Whether a broadcast belongs to a topic, whose name is given in UTF-8. It reads only the first field.</summary>
+    /// <summary>Whether a broadcast belongs to a topic, whose name is given in UTF-8. It reads only the first fields.</summary>
     internal static bool IsOf(ReadOnlySpan<byte> topic, EnvelopeBody broadcast) =>
         broadcast is { Type: MessageType, ClientId: null, Payload: var payload }
         && ProtobufReader.TryReadField(ref payload, out var field, out _, out var name)
+        && (field != TopicPayload.DroppedFieldNumber || ProtobufReader.TryReadField(ref payload, out field, out _, out name))
         && field == TopicPayload.TopicFieldNumber && name.Span.SequenceEqual(topic);
 
     /// <summary>Whether a broadcast carries a message that <see cref="IsSelective"/>. It copies nothing.</summary>

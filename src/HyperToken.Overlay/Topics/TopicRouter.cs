@@ -233,7 +233,8 @@ internal sealed class TopicRouter : ISessionHandler
     {
         switch (item)
         {
-            case null:
+            case null or { Sent.To.Kind: not ((uint)RegistrationKind.Actor or (uint)RegistrationKind.Queue) }
+                or { Task.To.Kind: not (uint)RegistrationKind.Member }:
                 DropMalformed(from);
                 break;
             case { Hello: { } hello }:

@@ -20,6 +20,9 @@ internal sealed record LogFrame(LogMessage Message) : Frame
     /// <summary>The most gaps in one cursor.</summary>
     public const int MaxGaps = 64;
 
+    /// <summary>The most lineages that a cursor names as merged.</summary>
+    public const int MaxAbsorbed = 16;
+
     /// <summary>The longest name of a node, a topic or a subscription.</summary>
     public const int MaxNameLength = 256;
 
@@ -29,7 +32,9 @@ internal sealed record LogFrame(LogMessage Message) : Frame
     public static LogFrame? FromMessage(LogMessage message) => IsValid(message) ? new LogFrame(message) : null;
 
     public static bool IsValid(Cursor cursor) =>
-        IsValid(cursor.Name) && cursor is { Since: >= 0, Created: >= 0, Saved: >= 0, Version: <= long.MaxValue }
+        IsValid(cursor.Name)
+        && cursor is { Since: >= 0, Created: >= 0, Saved: >= 0, Version: <= long.MaxValue, Absorbed.Count: <= MaxAbsorbed }
+        && cursor.Streams.DistinctBy(each => each.Stream).Count() == cursor.Streams.Count
         && cursor.Streams.All(
             each => IsPlace(each.Stream, each.Read | each.Skipped | each.Lease | each.Start | each.ResumeAfter | each.ResumeTo))
         && cursor.Gaps.Count <= MaxGaps && cursor.Gaps.All(gap => gap.Publisher.Length is 0 or PeerId.Size && gap.First <= gap.Last && gap.Last <= long.MaxValue);

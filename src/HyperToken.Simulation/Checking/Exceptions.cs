@@ -173,5 +173,5 @@ internal sealed class Exceptions(ServiceHistory history, SubscriptionKind kind)
         trouble.From <= to && Instant.Min(trouble.To, process.EndedAt) + (2 * LongTrouble) >= from
         && (Instant.Min(trouble.To, process.EndedAt) - trouble.From > LongTrouble
             || (trouble.To - trouble.From > history.SettleTime / 4
-                && history.Processes.Exists(other => other.StartedAt > trouble.From + -history.SettleTime && other.StartedAt < trouble.To)));
+                && history.Processes.Exists(each => each.StartedAt > trouble.From + -history.SettleTime && each.StartedAt < trouble.To)));
 }

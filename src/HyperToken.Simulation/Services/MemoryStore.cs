@@ -21,7 +21,7 @@ internal sealed class MemoryStore : ILogStore
     public long Bytes => _streams.Values.SelectMany(stream => stream.Entries.From(0)).Sum(entry => (long)entry.Bytes.Length);
 
     /// <summary>Notes that another process uses the file.</summary>
-    public void Open() => _hadCursors = _cursors.Count > 0;
+    public void Open() => _hadCursors = _cursors.Keys.Any(key => !key.Name.StartsWith('\n'));
 
     /// <summary>Returns a backup of the file.</summary>
     public MemoryStore Copy()

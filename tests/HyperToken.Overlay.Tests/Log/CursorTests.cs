@@ -1,4 +1,6 @@
 using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Simulation.Services;
 
 namespace HyperToken.Overlay.Tests.Log;
 
@@ -109,6 +111,35 @@ public sealed class CursorTests : ServiceTest
         Start(node);
 
         Assert.Equal([1, 2, 3], NumbersOf(subscriber));
+    }
+
+    [Theory]
+    [InlineData(false, new[] { 3, 1, 2 })]
+    [InlineData(true, new[] { 3, 1, 2, 3 })]
+    public void A_late_cursor_should_replay_what_was_skipped_even_if_an_earlier_version_has_saved_meanwhile(bool isEarlier, int[] expected)
+    {
+        var (publisher, node) = (Member(), Member());
+        node.Lie = isEarlier ? WriteAsEarlierVersion : null;
+        Publish(publisher, 2);
+        Run(3);
+        var subscriber = Subscribe(node);
+        Publish(publisher, 1);
+        Stop(node);
+        Start(node);
+
+        var name = new CursorName { Node = node.Name, Name = SimulatedSubscriber.Name };
+        Send(publisher, node, new LogMessage { KeepCursor = new Cursor { Name = name, Created = 1, Version = 1, HasStarts = true } });
+        Service.RunFor(TimeSpan.FromSeconds(5));
+
+        Assert.Equal(expected, NumbersOf(subscriber));
+        Assert.All(subscriber.Deliveries.Skip(1), each => Assert.True(each.IsMarked));
+
+        static void WriteAsEarlierVersion(LogMessage message)
+        {
+            message.KeepCursor?.HasStarts = false;
+            foreach (var stream in message.KeepCursor?.Streams ?? [])
+                stream.Start = 0;
+        }
     }
 
     [Fact]

@@ -22,20 +22,49 @@ public sealed class HostileLogTests : ServiceTest
     public void Only_a_member_should_read_or_move_a_cursor(bool isMember)
     {
         var (keeper, node, asker) = (Member(), Member(), isMember ? Member() : FreePeer());
+        var moved = new Cursor();
+        node.Lie = request => moved = request.KeepCursor?.Clone() ?? moved;
         var subscriber = Subscribe(node);
         Stop(node);
         Publish(keeper, 3);
         var isShown = false;
         keeper.Lie = answer => isShown |= answer.Kept?.Cursor is not null;
-        var name = new CursorName { Node = node.Name, Name = SimulatedSubscriber.Name };
-        var moved = new Cursor { Name = name, Version = 1UL << 60, Streams = { new CursorStream { Stream = keeper.Life.Stream.ToBytes(), Read = 2 } } };
-        Send(asker, keeper, new LogMessage { FindCursor = name });
+        moved.Version++;
+        moved.Streams.Add(new CursorStream { Stream = keeper.Life.Stream.ToBytes(), Read = 2 });
+        Send(asker, keeper, new LogMessage { FindCursor = moved.Name });
         Send(asker, keeper, new LogMessage { KeepCursor = moved });
         Run(1);
 
         Assert.Equal((isMember, isMember ? 0 : 2), (isShown, ReportOf(keeper).Counters.Refused));
         Start(node);
         Assert.Equal(isMember ? 3 : 1, NumbersOf(subscriber).First());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Only_a_member_should_rewind_a_running_group(bool isMember)
+    {
+        var (node, sender) = (Member(), isMember ? Member() : FreePeer());
+        node.Life.Application.Publish(10);
+        Run(3);
+        var member = node.Subscribe(SubscriptionKind.Group, Service.Topic);
+        Run(5);
+        var name = new CursorName { Topic = Service.Topic, Name = SimulatedSubscriber.Name, IsGroup = true };
+        Send(sender, node, new LogMessage { KeepCursor = new Cursor { Name = name, Created = 1, Version = 1, HasStarts = true } });
+        Run(5);
+
+        Assert.Equal(isMember ? 1 : 0, member.Deliveries.Count);
+    }
+
+    [Fact]
+    public void A_cursor_that_lists_a_stream_twice_should_be_invalid()
+    {
+        var stream = new CursorStream { Stream = Member().Life.Stream.ToBytes(), Read = 2 };
+        var cursor = new Cursor { Name = new CursorName { Name = "billing" }, Streams = { stream } };
+        Assert.True(LogFrame.IsValid(cursor));
+        cursor.Streams.Add(stream);
+        Assert.False(LogFrame.IsValid(cursor));
     }
 
     [Theory]

@@ -131,15 +131,48 @@ public sealed class TwoFaultsTests : ServiceTest
         Assert.True(Assert.Single(nodes.SelectMany(node => ReportOf(node).Subscriptions)).MayHaveLostCursor);
     }
 
-    [Fact]
-    public void A_new_subscription_should_not_warn_if_its_file_would_know_its_cursor()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_new_subscription_should_warn_unless_its_file_has_kept_another_cursor_of_its_node(bool hasKeptOne)
     {
         var node = Member(hasFile: true);
+        Join(node);
+        if (hasKeptOne)
+            node.Subscribe(SubscriptionKind.Named, Service.Topic);
+
+        Run(3);
         Stop(node);
-        Start(node);
+        Subscribe(Start(node));
+
+        Assert.Equal(!hasKeptOne, ReportOf(node).Subscriptions.Single(each => each.Topic.Length == 0).MayHaveLostCursor);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Only_a_member_with_a_file_should_rule_out_a_lost_cursor(bool hasFile)
+    {
+        Service.Log = new() { KeepFor = TimeSpan.FromMinutes(3) };
+        Member(hasFile);
+        Run(200);
+        var node = Member();
         Subscribe(node);
 
-        Assert.False(ReportOf(node).Subscriptions[0].MayHaveLostCursor);
+        Assert.Equal(!hasFile, ReportOf(node).Subscriptions[0].MayHaveLostCursor);
+    }
+
+    [Fact]
+    public void A_member_that_leaves_with_a_backlog_and_has_nobody_to_take_it_should_warn()
+    {
+        var (node, publisher) = (Member(), Member());
+        Subscribe(node);
+        Stop(node);
+        Publish(publisher, 2);
+        var warnings = publisher.Life.Application.Warnings;
+        Stop(publisher);
+
+        Assert.Contains("stops before another one has taken over", Assert.Single(warnings), StringComparison.Ordinal);
     }
 
     [Theory]

@@ -10,7 +10,11 @@ namespace HyperToken.Overlay.Tests.Status;
 [Properties(Arbitrary = [typeof(OverlayArbitraries)], Replay = Fixed.Replay, MaxTest = 200)]
 public sealed class StatusMessageTests
 {
-    private static readonly SubscriptionReport Subscription = new("orders", "billing", SubscriptionState.NoSubscriber, Behind: 1, TimeSpan.FromSeconds(2), Unconfirmed: 3, Gaps: 4);
+    private static readonly SubscriptionReport Subscription =
+        new("orders", "billing", SubscriptionState.NoSubscriber, Behind: 1, TimeSpan.FromSeconds(2), Unconfirmed: 3, Gaps: 4)
+        {
+            MayHaveLostCursor = true,
+        };
 
     [Fact]
     public void An_answer_should_come_back_the_same()

@@ -1,3 +1,4 @@
+using System.Globalization;
 using HyperToken.Simulation.Search;
 using HyperToken.Simulation.Services;
 
@@ -15,6 +16,18 @@ public sealed class RandomServiceTests
         Assert.Contains(subscribers, subscriber => subscriber.Gaps.Count > 0);
         Assert.Contains(subscribers, subscriber => subscriber.Deliveries.Any(each => each.IsMarked));
         Assert.Contains(subscribers, subscriber => subscriber.Deliveries.Any(each => each.Message.Bytes > 256 << 10));
+    }
+
+    /// <summary>The default takes about a minute on one core.</summary>
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void No_random_service_breaks_a_promise()
+    {
+        var seeds = int.Parse(Environment.GetEnvironmentVariable("HYPERTOKEN_SERVICE_SEEDS") ?? "500", CultureInfo.InvariantCulture);
+        var findings = Enumerable.Range(1, seeds)
+            .SelectMany(seed => Run(seed).History.Violations, (seed, violation) => $"--search 1 --seed {seed}: {violation}");
+
+        Assert.Equal("", string.Join('\n', findings));
     }
 
     [Fact]

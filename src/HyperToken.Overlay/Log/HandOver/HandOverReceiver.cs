@@ -36,7 +36,7 @@ internal sealed class HandOverReceiver(
             if (file is null || isRefused)
                 Answer(peer, fetch.Request, !isRefused);
             else
-                file.AfterCommit(_ => Answer(peer, fetch.Request, isAccepted: true));
+                file.AfterCommit(failure => Answer(peer, fetch.Request, isAccepted: failure is null || !isLeaving));
         }
     }
 

@@ -28,11 +28,19 @@ internal sealed class HandOverSender(
 
     public bool HasEnded { get; private set; }
 
-    /// <summary>Whether it has begun, and no node has taken over although one might have.</summary>
-    public bool HasFailed => HasBegun && !HasEnded && _firstDoneAt == Instant.Never;
+    /// <summary>Whether it has begun, and something that another node needs would end with this one.</summary>
+    public bool HasFailed => HasBegun && (_firstDoneAt == Instant.Never
+        ? !HasEnded || (context.IsMember && UnreadRanges().Any())
+        : UnreadRanges().Skip(LogFrame.MaxHandOverItems).Any());
 
-    /// <summary>A peer whose actor has crashed in its departure may leave again.</summary>
-    public void Begin() => (HasBegun, HasEnded) = (true, false);
+    public void Begin() => HasBegun = true;
+
+    /// <summary>Forgets a departure that a crash of the peer's actor has ended. The peer may leave again later.</summary>
+    public void Cancel()
+    {
+        (HasBegun, HasEnded, _firstDoneAt) = (false, false, Instant.Never);
+        _receivers.Clear();
+    }
 
     public void Advance()
     {
@@ -59,20 +67,30 @@ internal sealed class HandOverSender(
 
     private void Offer(LogPeer peer)
     {
-        var backlogs = new Backlogs(cursors.All);
-        var streams = catalog.All.Where(stream => stream.Last > 0).OrderByDescending(stream => stream.Version).ToArray();
         var offer = new HandOver
         {
-            Heads = { streams.Take(LogFrame.MaxHandOverItems).Select(stream => HeadExchange.HeadOf(stream, context)) },
-            Ranges = { streams.SelectMany(stream => RangesOf(stream, backlogs.FirstOf(stream.Id))).Take(LogFrame.MaxHandOverItems) },
+            Heads = { LatestStreams().Take(LogFrame.MaxHandOverItems).Select(stream => HeadExchange.HeadOf(stream, context)) },
+            Ranges = { UnreadRanges().Take(LogFrame.MaxHandOverItems) },
         };
         _receivers[peer] = Step.Fetching;
         requests.Ask(peer, new LogMessage { HandOver = offer }, answer =>
         {
+            if (!HasBegun)
+                return;
+
             // A long backlog takes more time than one request has, so the offer is repeated.
             _receivers[peer] = answer is null ? Step.SendingCursors : answer.HandedOver?.IsAccepted == true ? Step.Done : Step.Refused;
             _firstDoneAt = _receivers[peer] == Step.Done ? Instant.Min(_firstDoneAt, context.Now) : _firstDoneAt;
         });
+    }
+
+    private IEnumerable<LogStream> LatestStreams() =>
+        catalog.All.Where(stream => stream.Last > 0).OrderByDescending(stream => stream.Version);
+
+    private IEnumerable<KeptRange> UnreadRanges()
+    {
+        var backlogs = new Backlogs(cursors.All);
+        return LatestStreams().SelectMany(stream => RangesOf(stream, backlogs.FirstOf(stream.Id)));
     }
 
     private static IEnumerable<KeptRange> RangesOf(LogStream stream, ulong first)

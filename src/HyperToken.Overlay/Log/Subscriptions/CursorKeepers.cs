@@ -37,7 +37,9 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
             requests.Ask(peer, new LogMessage { FindCursor = search.Name }, answer =>
             {
                 search.Offer(answer?.Kept?.Cursor);
-                search.IsCertain |= answer?.Kept?.RemembersAll == true;
+
+                // Only a file gets every cursor. Another member may never have been among its keepers.
+                search.IsCertain |= peer.HasFile && answer?.Kept?.RemembersAll == true;
                 _ = answer is null ? search.Asked.Remove(peer) : search.Answered.Add(peer);
             });
         }
@@ -51,7 +53,7 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
 
         // A new cursor would skip what the old one had not reached, so it takes longer to conclude that there is none.
         search.Since = Instant.Min(search.Since, context.Now);
-        search.IsCertain |= kept.RemembersAll;
+        search.IsCertain |= kept.RemembersAll && (file is not null || !search.Name.IsGroup);
         return (!partners.LacksMembers && KeepersOf(search.Name).All(search.Answered.Contains))
             || (search.HasFound && context.HasCome(search.Since + LogRequests.Timeout))
             || (search.Answered.Count > 0 && context.HasCome(search.Since + context.Settings.GapTimeout));
@@ -95,7 +97,9 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
         }
         else if (request.KeepCursor is { } cursor)
         {
-            OnOtherCopy(cursor);
+            if (from.Node is not null || !context.IsMember)
+                OnOtherCopy(cursor);
+
             var other = kept.Keep(cursor, from.Contact.Id);
 
             // The file's copy of a running subscription is marked as a whole, so its owner need not wait for this disk.
@@ -136,7 +140,8 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
     /// <summary>Goes on sending cursors to a peer. Returns true when it has them all.</summary>
     public bool HandOver(IEnumerable<KeptCopy> copies, LogPeer to)
     {
-        var due = copies.Where(each => Shares(each.Cursor.Name, to) && each.HandedTo.Add(to));
+        var due = copies.Where(each =>
+            Shares(each.Cursor.Name, to) && each.Bytes <= context.Peer.Broadcast.MaxFramePayloadBytes && each.HandedTo.Add(to));
         foreach (var copy in due.Take(MaxHandOvers - to.CursorsInFlight))
         {
             to.CursorsInFlight++;

@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Log;
@@ -10,7 +11,6 @@ internal sealed class CursorLineage
 {
     /// <summary>Room for the saves of an earlier life beyond the one that was found, in case the clock was set back.</summary>
     private const ulong VersionsPerLife = 1UL << 16;
-    private const int MaxAbsorbed = 16;
 
     private readonly LogContext _context;
     private readonly StreamCatalog _catalog;
@@ -35,7 +35,7 @@ internal sealed class CursorLineage
             Name = search.Name,
             Since = found?.Since ?? reader.Start.Since.Micros,
             Created = found?.Created ?? reader.Start.CreatedAt.Micros,
-            Absorbed = { found?.Absorbed.TakeLast(MaxAbsorbed) ?? [] },
+            Absorbed = { found?.Absorbed ?? [] },
             MayHaveLostEarlier = found?.MayHaveLostEarlier ?? !search.IsCertain,
             HasStarts = true,
         };
@@ -47,7 +47,7 @@ internal sealed class CursorLineage
             return;
 
         foreach (var saved in found.Streams)
-            Restore(TrackOf(saved, found), saved);
+            Restore(TrackOf(saved, found), saved, found.HasStarts);
 
         TakeMarks(found);
     }
@@ -81,7 +81,7 @@ internal sealed class CursorLineage
     /// <summary>Merges a copy that <see cref="IsNews"/>. Returns true if it is of an earlier lineage.</summary>
     public bool Absorb(Cursor other)
     {
-        var saved = other.Streams.DistinctBy(each => each.Stream).ToDictionary(each => TrackOf(each, other));
+        var saved = other.Streams.ToDictionary(each => TrackOf(each, other));
         _head.Version = Math.Min(Math.Max(_head.Version, other.Version), long.MaxValue - VersionsPerLife);
         foreach (var (track, theirs) in saved)
             track.Lease.Use(Math.Max(theirs.Lease, theirs.Read));
@@ -93,7 +93,7 @@ internal sealed class CursorLineage
             return false;
         }
 
-        long[] absorbed = [.. _head.Absorbed.Union(other.Absorbed).Append(other.Created).Distinct().TakeLast(MaxAbsorbed)];
+        long[] absorbed = [.. _head.Absorbed.Union(other.Absorbed).Append(other.Created).Distinct().TakeLast(LogFrame.MaxAbsorbed)];
         _head.Absorbed.Clear();
         _head.Absorbed.Add(absorbed);
 
@@ -102,17 +102,19 @@ internal sealed class CursorLineage
             return false;
 
         _reader.ForgetStart();
-        _head.MayHaveLostEarlier = false;
+        (_head.Since, _head.MayHaveLostEarlier) = (Math.Min(_head.Since, other.Since), false);
         foreach (var track in _reader.Tracks.ToArray())
             GoBack(track, saved.GetValueOrDefault(track) ?? new CursorStream());
 
         return true;
     }
 
-    private static void Restore(Track track, CursorStream saved)
+    private static void Restore(Track track, CursorStream saved, bool hasStart)
     {
         track.Seek(new Position(saved.Read, saved.Skipped));
-        (track.Start, track.AwaitsEnd) = (saved.Start, saved.AwaitsEnd);
+
+        // An earlier version does not say where it began, so it may have skipped everything up to its position.
+        (track.Start, track.AwaitsEnd) = (hasStart ? saved.Start : track.Position.Next - 1, saved.AwaitsEnd);
         track.Resume = saved.ResumeTo > saved.ResumeAfter ? (saved.ResumeAfter, new Position(saved.ResumeTo, Skipped: 0)) : null;
         track.Lease.Use(saved.Lease);
     }

@@ -17,7 +17,7 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
 
     public IReadOnlyCollection<KeptCopy> All => _copies.Values;
 
-    /// <summary>Whether a cursor that is not here cannot have been saved within the time for which messages are kept.</summary>
+    /// <summary>Whether this node still has every cursor that it was sent within the time for which messages are kept.</summary>
     public bool RemembersAll => !_hasDropped && context.Now - context.StartedAt >= context.Settings.KeepFor;
 
     /// <summary>Looks for a cursor of a group or of another member. Returns false if the file cannot say whether it has one.</summary>
@@ -94,7 +94,9 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
             return true;
 
         // The subscription may have gone on while this node was away, so its leases prove nothing.
-        (cursor.Name, cursor.MarkUntil) = (name, cursor.IsRunning ? long.MaxValue : cursor.MarkUntil);
+        // An earlier version says only of a group whether it runs.
+        var mayHaveRun = cursor.IsRunning || !(cursor.HasStarts || name.IsGroup);
+        (cursor.Name, cursor.MarkUntil) = (name, mayHaveRun ? long.MaxValue : cursor.MarkUntil);
         KeepInMemory(cursor, from: null);
         return true;
     }
