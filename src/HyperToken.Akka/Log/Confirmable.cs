@@ -3,6 +3,7 @@ using System.Reflection;
 using Akka.Actor;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Log;
+using HyperToken.Topics;
 
 namespace HyperToken;
 
@@ -26,10 +27,10 @@ public abstract class Confirmable : INoSerializationVerificationNeeded
     /// <remarks>
     /// In a group this can turn true while the message waits or is handled, so read it right before the work that must not repeat.
     /// </remarks>
-    public bool MayBeRepeated => _isMarked || (HasLeaseEnded?.Invoke() == true && (_isMarked = true));
+    public bool MayBeRepeated => _isMarked || (Lease is { HasEnded: true } && (_isMarked = true));
 
-    /// <summary>Says whether another member of a group may have been given the message by now. Null outside a group.</summary>
-    internal Func<bool>? HasLeaseEnded { private get; set; }
+    /// <summary>Null outside a group.</summary>
+    internal MemberLease? Lease { private get; set; }
 
     /// <summary>Says that this one message was handled. Any thread may call it, in any order, and more than once.</summary>
     public void Confirm() => _confirm();

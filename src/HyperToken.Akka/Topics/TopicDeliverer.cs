@@ -41,14 +41,13 @@ internal sealed class TopicDeliverer(TopicReader reader, PeerId self, PeerClock 
         if (reader.Read(message) is var (content, sender))
         {
             var received = Confirmable.Of(content, mayBeRepeated: false, Confirm);
-            received.HasLeaseEnded = () => task.MayBeRepeatedAt(clock.Now);
+            task.Copy = received.Lease = new MemberLease(task.UnmarkedUntil, clock);
             ActorOf(member).Tell(received, sender);
             return;
         }
 
-        ActorOf(member).Tell(
-            new SubscriptionGap(task.Member.Name, task.Member.Label, Publisher: null, Count: 1) { IsUnreadable = true },
-                ActorRefs.NoSender);
+        var gap = new SubscriptionGap(task.Member.Name, task.Member.Label, Publisher: null, Count: 1) { IsUnreadable = true };
+        ActorOf(member).Tell(gap, ActorRefs.NoSender);
         Confirm();
 
         void Confirm() => Topics.Tell(new NodeMessage(new ConfirmTask(task)), ActorRefs.Nobody);

@@ -39,6 +39,27 @@ public sealed class GroupTests : TopicsTestKit
     }
 
     [Fact]
+    public async Task An_object_that_a_member_holds_should_turn_marked_when_its_dispatcher_has_crashed()
+    {
+        var topics = await StartTopicsAsync(2);
+        var (first, second) = (CreateTestProbe(), CreateTestProbe());
+        await topics[0].SubscribeGroupAsync("orders", "billing", first);
+        await topics[1].SubscribeGroupAsync("orders", "billing", second);
+        await PublishAsync(topics[0], 0, 2);
+        var held = new[] { first, second }.Select(member => member.ExpectMsg<Confirmable<int>>(Patience)).ToArray();
+        var dispatcher = -1;
+        await AwaitAssertAsync(async () =>
+        {
+            var reports = await Task.WhenAll(topics.Select(each => each.Peer.InspectAsync()));
+            dispatcher = Assert.Single(reports.Index(), each => each.Item.Log.Subscriptions.Count > 0).Index;
+        }, Patience);
+        Assert.False(held[1 - dispatcher].MayBeRepeated);
+
+        await topics[dispatcher].Peer.KillAsync();
+        await AwaitAssertAsync(() => Assert.True(held[1 - dispatcher].MayBeRepeated), Patience);
+    }
+
+    [Fact]
     public async Task A_group_should_go_on_where_it_was_on_another_node_after_all_its_members_have_left()
     {
         var topics = await StartTopicsAsync(3);

@@ -102,8 +102,6 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
 /// <summary>A message that a member of a group on this node has to confirm.</summary>
 internal sealed class OpenTask(TopicNode dispatcher, ulong number, Registration member, Instant at)
 {
-    private long _unmarkedUntil;
-
     public TopicNode Dispatcher => dispatcher;
 
     public ulong Number => number;
@@ -120,10 +118,22 @@ internal sealed class OpenTask(TopicNode dispatcher, ulong number, Registration 
     /// <summary>The end of the lease: no other member gets the message before this time. Zero means that it is marked for good.</summary>
     public Instant UnmarkedUntil
     {
-        get => new(Volatile.Read(ref _unmarkedUntil));
-        set => Volatile.Write(ref _unmarkedUntil, value.Micros);
+        get;
+        set
+        {
+            field = value;
+            Copy?.Update(value);
+        }
     }
 
-    /// <summary>Reads the mark. The member does that in its own thread, perhaps long after the message has reached its mailbox.</summary>
+    /// <summary>The lease as the member reads it, perhaps in another thread and long after the message has reached its mailbox.</summary>
+    public ILeaseCopy? Copy { private get; set; }
+
     public bool MayBeRepeatedAt(Instant now) => now >= UnmarkedUntil;
+}
+
+/// <summary>A member's copy of <see cref="OpenTask.UnmarkedUntil"/>. It has a revocation before the dispatcher gets the answer.</summary>
+internal interface ILeaseCopy
+{
+    void Update(Instant unmarkedUntil);
 }
