@@ -93,6 +93,13 @@ internal sealed class OriginOrder<TItem>
         PassOn(stream, next);
     }
 
+    /// <summary>Has an origin that is not known yet counted from its very first message. Call it before <see cref="Add"/>.</summary>
+    public void ExpectFromStart(in PeerId origin, ulong incarnation, Instant now, Action<TItem> next)
+    {
+        if (!_streams.ContainsKey(origin))
+            Settle(StreamOf(origin, incarnation, sequence: 1, now, next), sequence: 1, now);
+    }
+
     /// <summary>Whether the item of a message that has arrived still waits for an earlier one.</summary>
     public bool IsHeld(in PeerId origin, ulong incarnation, ulong sequence) =>
         _streams.TryGetValue(origin, out var stream) && stream.Incarnation == incarnation && stream.Held.ContainsKey(sequence);

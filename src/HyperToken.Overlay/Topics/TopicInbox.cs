@@ -38,6 +38,9 @@ public sealed class TopicInbox
         _open = Open;
     }
 
+    /// <summary>The time from which it hears every broadcast, so all those of a publisher that has started later.</summary>
+    internal Instant StartedAt { get; init; } = Instant.Never;
+
     /// <summary>How many messages were left out, because a new node had already heard later ones.</summary>
     public long TooEarly => _order.TooEarly;
 
@@ -56,6 +59,11 @@ public sealed class TopicInbox
         ArgumentNullException.ThrowIfNull(broadcast);
         _deliver = deliver;
         var item = new Item(TopicMessage.TryReadForSubscribers(broadcast));
+
+        // A peer's clock begins with its process, so the time of a broadcast is its publisher's age.
+        if (broadcast.CreatedMicros < now.Micros - StartedAt.Micros)
+            _order.ExpectFromStart(broadcast.Origin, broadcast.Incarnation, now, _open);
+
         var held = _order.Held;
         _order.Add(broadcast.Origin, broadcast.Incarnation, broadcast.Sequence, item, now, _open);
         if (_order.Held <= held || item.IsOpened)

@@ -38,7 +38,11 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     /// <param name="process">The process.</param>
     /// <param name="since">The time from which a new subscription is owed messages.</param>
     /// <param name="at">The time at which it has begun.</param>
-    public void OnBegun(ProcessHistory process, Instant since, Instant at) => _runs.Add(new Run(process, since, at));
+    public void OnBegun(ProcessHistory process, Instant since, Instant at)
+    {
+        _runs.Add(new Run(process, since, at));
+        _needlessMarks = 0;
+    }
 
     /// <summary>Notes that a process has found no cursor. That comes before <see cref="OnBegun"/>.</summary>
     public void OnBegunAnew(ProcessHistory process, Instant at, bool hasWarned)

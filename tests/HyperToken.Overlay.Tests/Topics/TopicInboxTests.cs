@@ -99,6 +99,24 @@ public sealed class TopicInboxTests
         Assert.Equal(["first heard"], _delivered);
     }
 
+    [Theory]
+    [InlineData(10, new[] { "1", "2" })]
+    [InlineData(100, new[] { "2", "1" })]
+    public void The_first_messages_should_be_awaited_only_of_a_publisher_that_is_younger_than_the_inbox(int age, string[] expected)
+    {
+        var inbox = new TopicInbox(TimeSpan.FromSeconds(15)) { StartedAt = Instant.Zero };
+        foreach (var (sequence, second) in new[] { (2UL, 60), (1UL, 65) })
+        {
+            var (now, payload) = (new Instant(second * 1_000_000L), new TopicMessage($"{sequence}", 1, "", new byte[1], "").ToPayload());
+            inbox.Advance(now, Deliver);
+            inbox.Hear(new EnvelopeBody(Publisher, 1, sequence, age * 1_000_000L, TopicMessage.MessageType, payload), now, Deliver);
+        }
+
+        Assert.Equal(expected, _delivered);
+
+        void Deliver(TopicMessage message) => _delivered.Add(message.Topic);
+    }
+
     private EnvelopeBody Hear(ulong sequence, string? topic, int bytes = 1, long at = 0, ulong incarnation = 1)
     {
         var message = new TopicMessage(topic ?? "", 1, "", new byte[bytes], "");

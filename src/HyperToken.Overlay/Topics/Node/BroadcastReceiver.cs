@@ -25,7 +25,10 @@ internal sealed class BroadcastReceiver
         (_context, _subscribers, _output) = (context, subscribers, output);
 
         // A peer that catches up fetches messages from before its time. Subscribers get them then, even if later ones were faster.
-        _inbox = new TopicInbox(OrderTimeout, newUntil: context.Peer.Broadcast.CatchUp ? Instant.Zero : context.Now + NewFor);
+        _inbox = new TopicInbox(OrderTimeout, newUntil: context.Peer.Broadcast.CatchUp ? Instant.Zero : context.Now + NewFor)
+        {
+            StartedAt = context.Now,
+        };
         _deliverInOrder = message => Deliver(message, isAtOnce: false);
     }
 
