@@ -3,6 +3,9 @@ namespace HyperToken.EndToEnd.Tests;
 /// <summary>The clock of one process, which can be set while that runs. The machine's own clock stays as it is.</summary>
 internal sealed class PresetClock : IDisposable
 {
+    /// <summary>Without this, the library makes the timed waits of .NET end at once.</summary>
+    private const string NoSpinning = "FAKETIME_FORCE_MONOTONIC_FIX=0";
+
     private readonly string _file = Path.GetTempFileName();
 
     public PresetClock() => Advance(hours: 0);
@@ -13,6 +16,11 @@ internal sealed class PresetClock : IDisposable
 
     /// <summary>The words to put before the process's command.</summary>
     public string[] Words => ["env", $"LD_PRELOAD={Library}", $"FAKETIME_TIMESTAMP_FILE={_file}", "FAKETIME_NO_CACHE=1", "FAKETIME_DONT_FAKE_MONOTONIC=1"];
+
+    /// <summary>Returns the words for a process whose clock is off by a fixed time. There are none without the library.</summary>
+    public static string[] WordsFor(TimeSpan offset) => offset == TimeSpan.Zero || Library is null
+        ? []
+        : ["env", $"LD_PRELOAD={Library}", $"FAKETIME={offset.TotalSeconds:+0;-0}", "FAKETIME_DONT_FAKE_MONOTONIC=1", NoSpinning];
 
     /// <summary>Sets it so many hours before or after the machine's.</summary>
     public void Advance(int hours)

@@ -14,10 +14,12 @@ internal sealed class NodeProcess : IAsyncDisposable
     /// <param name="arguments">The command line of this program that runs the node.</param>
     /// <param name="logPath">The file for the node's standard error.</param>
     /// <param name="receive">Gets each line of the node's standard output, and null at its end.</param>
-    public NodeProcess(string[] arguments, string logPath, Action<string?> receive)
+    /// <param name="command">The words that start this program, if not <see cref="Command"/>.</param>
+    public NodeProcess(string[] arguments, string logPath, Action<string?> receive, string[]? command = null)
     {
+        command ??= Command;
         _log = TextWriter.Synchronized(new StreamWriter(logPath) { AutoFlush = true });
-        _process = Process.Start(new ProcessStartInfo("dotnet", [typeof(NodeProcess).Assembly.Location, .. arguments])
+        _process = Process.Start(new ProcessStartInfo(command[0], [.. command[1..], .. arguments])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
@@ -38,6 +40,9 @@ internal sealed class NodeProcess : IAsyncDisposable
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
     }
+
+    /// <summary>The words that start this program.</summary>
+    public static string[] Command => ["dotnet", typeof(NodeProcess).Assembly.Location];
 
     /// <summary>Adds a line to the log. The time comes first, so that sorting merges the logs of several nodes.</summary>
     public void Log(string line) => _log.WriteLine($"{DateTime.UtcNow:HH:mm:ss.fff} {line}");
@@ -68,7 +73,7 @@ internal sealed class NodeProcess : IAsyncDisposable
         Log($"== SIG{signal}");
         using var kill = Process.Start("sh", ["-c", $"kill -s {signal} {_process.Id}"]);
         await kill.WaitForExitAsync();
-        Assert.Equal(0, kill.ExitCode);
+        Assert.True(kill.ExitCode == 0 || _process.HasExited, $"SIG{signal} has failed.");
     }
 
     public Task KillAsync()

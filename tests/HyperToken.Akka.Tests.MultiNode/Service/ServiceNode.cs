@@ -7,8 +7,8 @@ namespace HyperToken.MultiNode.Service;
 /// <summary>Starts one <see cref="ServiceProgram"/> after the other at the same address, and adds up their reports.</summary>
 internal sealed class ServiceNode(string name, string logs)
 {
-    private readonly int _port = Ports.Free();
     private readonly ConcurrentQueue<string?> _reports = [];
+    private int _port = Ports.Free();
     private NodeProcess? _process;
 
     public string Name => name;
@@ -16,6 +16,15 @@ internal sealed class ServiceNode(string name, string logs)
     public string Address => $"akka.tcp://{ServiceProgram.SystemName}@127.0.0.1:{_port}";
 
     public int Life { get; private set; }
+
+    /// <summary>The log file of its latest process.</summary>
+    public string LogPath => Path.Combine(logs, $"{this}.log");
+
+    /// <summary>The words that start its next process.</summary>
+    public string[] Command { get; set; } = NodeProcess.Command;
+
+    /// <summary>If set, it gets the reports, and this class neither adds them up nor judges them.</summary>
+    public Action<Report>? Observer { get; set; }
 
     /// <summary>Whether the process is a member, and its named subscription has begun.</summary>
     public bool IsReady { get; private set; }
@@ -59,8 +68,14 @@ internal sealed class ServiceNode(string name, string logs)
             akka.remote.startup-timeout = 60 s
             {settings}
             """;
-        _process = new NodeProcess([ServiceProgram.Flag, name, $"{Life}", config], Path.Combine(logs, $"{name}-{Life}.log"), _reports.Enqueue);
+        _process = new NodeProcess([ServiceProgram.Flag, name, $"{Life}", config], LogPath, _reports.Enqueue, Command);
     }
+
+    /// <summary>Gives its next process another address.</summary>
+    public void Move() => _port = Ports.Free();
+
+    /// <summary>Tells a process without seed nodes to join the cluster of a node. If that is itself, it forms a new cluster.</summary>
+    public void Join(ServiceNode node) => _process!.Send("join", node.Address);
 
     /// <summary>Publishes the next numbers, without waiting for one before the next.</summary>
     public void Publish(int count) => _process!.Send("publish", $"{count}");
@@ -86,7 +101,12 @@ internal sealed class ServiceNode(string name, string logs)
     public void ReadReports()
     {
         while (_reports.TryDequeue(out var line))
-            OnReport(line ?? "ended");
+        {
+            if (line is null)
+                HasEnded = true;
+            else
+                (Observer ?? OnReport)(Report.Parse(ToString(), line));
+        }
 
         Assert.True(Named.Fault is null, $"{this} {Named.Fault}.");
         Assert.True(MayEnd || !HasEnded, $"{this} has ended by itself.");
@@ -94,16 +114,13 @@ internal sealed class ServiceNode(string name, string logs)
 
     public override string ToString() => $"{name}-{Life}";
 
-    private void OnReport(string line)
+    private void OnReport(Report report)
     {
-        var (kind, text) = MultiNodeRun.Split(line);
+        var (_, _, kind, text) = report;
         switch (kind)
         {
             case "ready":
                 IsReady = true;
-                break;
-            case "ended":
-                HasEnded = true;
                 break;
             case "accepted":
                 Accepted.Add(Number.Parse(text));
@@ -117,14 +134,14 @@ internal sealed class ServiceNode(string name, string logs)
             case "plain" or "pubsub":
                 (kind == "plain" ? Plain : PubSub).Add(Number.Parse(text), isMarked: false);
                 break;
-            case "gap":
+            case "named-gap" or "member-gap":
                 Gaps.Add(text);
                 break;
             case "downed":
                 Downed.Add(text);
                 break;
             default:
-                Assert.Fail($"{this} {line}");
+                Assert.Fail($"{this} reports {kind} {text}");
                 break;
         }
     }

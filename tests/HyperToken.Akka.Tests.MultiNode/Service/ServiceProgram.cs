@@ -12,7 +12,7 @@ namespace HyperToken.MultiNode.Service;
 /// One process of a small service with a named subscription. It obeys its <see cref="ServiceNode"/> on standard input, and reports each
 /// message on standard output. It ends with its actor system.
 /// </summary>
-internal sealed class ServiceProgram(ActorSystem system, HyperTokenTopics topics, IActorRef mediator, TextWriter reports, Number published)
+internal sealed class ServiceProgram(ActorSystem system, HyperTokenTopics topics, IActorRef mediator, Reports reports, Number published)
 {
     /// <summary>The first argument, which makes this program run the service.</summary>
     public const string Flag = "--service";
@@ -25,20 +25,36 @@ internal sealed class ServiceProgram(ActorSystem system, HyperTokenTopics topics
     /// <summary>The setting that makes the node a member of a group, in place of its named subscription.</summary>
     public const string InGroup = "service.in-group";
 
-    private const string Topic = "numbers";
+    /// <summary>The setting that gives the node subscriptions of all three kinds, and makes it report all that a checker needs.</summary>
+    public const string IsObserved = "service.is-observed";
+
+    /// <summary>Under this setting, <c>named</c> and <c>member</c> are the times that those subscribers need for a message.</summary>
+    public const string Work = "service.work";
+
+    public const string Topic = "numbers";
+    public const string Subscription = "reporter";
+    public const string Group = "workers";
+
+    private readonly bool _isObserved = system.Settings.Config.GetBoolean(IsObserved);
 
     public static async Task<int> RunAsync(string node, int life, Config settings)
     {
-        var reports = Console.Out;
+        var reports = new Reports(Console.Out);
         Console.SetOut(Console.Error);
         var system = ActorSystem.Create(SystemName, settings);
         var mediator = settings.GetBoolean(Compares) ? DistributedPubSub.Get(system).Mediator : ActorRefs.Nobody;
         var peer = await ClusterPeer.StartAsync(system);
         var program = new ServiceProgram(system, peer.Topics, mediator, reports, new Number(node, life, Value: 0));
+        if (program._isObserved)
+            LifeReporter.Start(system, peer.Peer, reports);
 
         // Reading the console blocks, which would take one of the few threads that run the actors.
         new Thread(program.Obey) { IsBackground = true }.Start();
-        await program.SubscribeAsync();
+        if (program._isObserved)
+            program.SubscribeAll();
+        else
+            await program.SubscribeAsync();
+
         await system.WhenTerminated;
         return 0;
     }
@@ -53,26 +69,54 @@ internal sealed class ServiceProgram(ActorSystem system, HyperTokenTopics topics
 
         Cluster.Get(system).Subscribe(NewSubscriber("cluster"), ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.MemberDowned));
         await (system.Settings.Config.GetBoolean(InGroup)
-            ? topics.SubscribeGroupAsync(Topic, "reporters", NewSubscriber("member"))
-            : topics.SubscribeNamedAsync(Topic, "reporter", NewSubscriber("named")));
-        Cluster.Get(system).RegisterOnMemberUp(() => reports.WriteLine("ready"));
+            ? topics.SubscribeGroupAsync(Topic, Group, NewSubscriber("member"))
+            : topics.SubscribeNamedAsync(Topic, Subscription, NewSubscriber("named")));
+        Cluster.Get(system).RegisterOnMemberUp(() => reports.Write("ready"));
     }
 
-    private IActorRef NewSubscriber(string kind) => system.ActorOf(Props.Create<Reporter>(kind, reports), kind);
+    private void SubscribeAll()
+    {
+        _ = BeginAsync("named", subscriber => topics.SubscribeNamedAsync(Topic, Subscription, subscriber));
+        reports.Write("subscribed", "named");
+        _ = BeginAsync("member", subscriber => topics.SubscribeGroupAsync(Topic, Group, subscriber));
+        _ = BeginAsync("plain", subscriber => topics.SubscribeAsync(Topic, subscriber));
+    }
+
+    private async Task BeginAsync(string kind, Func<IActorRef, Task> subscribe)
+    {
+        try
+        {
+            await subscribe(NewSubscriber(kind));
+            reports.Write("begun", kind);
+        }
+        catch (Exception failure)
+        {
+            // That is no fault if the node stops before it has joined.
+            reports.Write("not-begun", $"{kind}: {failure.Message}");
+        }
+    }
+
+    private IActorRef NewSubscriber(string kind) => system.ActorOf(
+        Props.Create<Reporter>(kind, reports, system.Settings.Config.GetTimeSpan($"{Work}.{kind}", TimeSpan.Zero)), kind);
 
     private void Obey()
     {
         var publishing = Task.CompletedTask;
         while (Console.ReadLine() is { } line)
         {
-            if (MultiNodeRun.Split(line) is ("publish", var count))
+            switch (MultiNodeRun.Split(line))
             {
-                publishing = Task.WhenAll(Enumerable.Range(0, int.Parse(count)).Select(_ => PublishNextAsync()).Append(publishing));
-                continue;
+                case ("publish", var count):
+                    publishing = Task.WhenAll(Enumerable.Range(0, int.Parse(count)).Select(_ => PublishNextAsync()).Append(publishing));
+                    break;
+                case ("join", var address):
+                    Cluster.Get(system).Join(Address.Parse(address));
+                    break;
+                default:
+                    publishing.Wait();
+                    _ = CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClrExitReason.Instance);
+                    break;
             }
-
-            publishing.Wait();
-            _ = CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClrExitReason.Instance);
         }
 
         // The spec's process is gone.
@@ -83,31 +127,18 @@ internal sealed class ServiceProgram(ActorSystem system, HyperTokenTopics topics
     {
         published = published with { Value = published.Value + 1 };
         var number = published.ToString();
+        if (_isObserved)
+            reports.Write("publishes", number);
+
         try
         {
             mediator.Tell(new Publish(Topic, number));
             await topics.PublishAsync(Topic, number);
-            await reports.WriteLineAsync($"accepted\t{number}");
+            reports.Write("accepted", number);
         }
         catch (Exception failure)
         {
-            await reports.WriteLineAsync($"cannot publish {number}: {failure.Message}");
-        }
-    }
-
-    private sealed class Reporter : ReceiveActor
-    {
-        public Reporter(string kind, TextWriter reports)
-        {
-            Receive<Confirmable>(number =>
-            {
-                // The line is in the pipe before the confirmation, so the spec reads it even if this process is killed.
-                reports.WriteLine($"{kind}{(number.MayBeRepeated ? "-marked" : "")}\t{number.Message}");
-                number.Confirm();
-            });
-            Receive<string>(number => reports.WriteLine($"{kind}\t{number}"));
-            Receive<SubscriptionGap>(gap => reports.WriteLine($"gap\t{gap}"));
-            Receive<ClusterEvent.MemberDowned>(downed => reports.WriteLine($"downed\t{downed.Member.Address}"));
+            reports.Write("refused", $"{number}: {failure.Message}");
         }
     }
 }

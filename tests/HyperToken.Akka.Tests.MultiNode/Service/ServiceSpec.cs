@@ -13,7 +13,9 @@ internal abstract class ServiceSpec(string logs, TextWriter output, int nodes = 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(20);
 
-    protected IReadOnlyList<ServiceNode> Nodes { get; } = [.. ((string[])["first", "second", "third", "fourth", "fifth"]).Take(nodes).Select(name => new ServiceNode(name, logs))];
+    public static IReadOnlyList<string> Names { get; } = ["first", "second", "third", "fourth", "fifth"];
+
+    protected IReadOnlyList<ServiceNode> Nodes { get; } = [.. Names.Take(nodes).Select(name => new ServiceNode(name, logs))];
 
     public async Task<SpecResult> RunAsync()
     {
