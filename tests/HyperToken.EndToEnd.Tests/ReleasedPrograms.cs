@@ -13,6 +13,9 @@ internal static class ReleasedPrograms
 
     /// <summary>The release that signs and checks messages, but knows no packs.</summary>
     public static string BeforePacks => Path.Combine(Folder, "bb3fb8d");
+
+    /// <summary>The first release with log files, named subscriptions and groups.</summary>
+    public static string WithLogs => Path.Combine(Folder, "5c140d6a");
 }
 
 /// <summary>A test that is skipped unless the environment names the folder of the <see cref="ReleasedPrograms"/>.</summary>

@@ -1,0 +1,145 @@
+extern alias specs;
+
+using specs::HyperToken.MultiNode.Service;
+using Xunit.Sdk;
+
+namespace HyperToken.EndToEnd.Tests;
+
+internal enum Libraries
+{
+    Released,
+    Today,
+}
+
+/// <summary>The service of the multi-node specs, in a cluster whose processes run on today's libraries or on the released ones.</summary>
+internal sealed class MixedService : IAsyncLifetime
+{
+    private const string QuickCluster = """
+        akka.cluster { gossip-interval = 300 ms, leader-actions-interval = 200 ms, periodic-tasks-initial-delay = 200 ms }
+        akka.cluster { seed-node-timeout = 1 s, retry-unsuccessful-join-after = 2 s }
+        akka.remote.retry-gate-closed-for = 500 ms
+        """;
+
+    private static readonly string Program = Path.GetFileName(typeof(ServiceProgram).Assembly.Location);
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("hypertoken-").FullName;
+    private readonly List<ServiceNode> _nodes = [];
+    private readonly Dictionary<ServiceNode, string> _settings = [];
+
+    public IEnumerable<Number> Accepted => _nodes.SelectMany(node => node.Accepted);
+
+    /// <summary>The deliveries to all members of the group.</summary>
+    public IEnumerable<(Number Number, bool IsMarked)> Handled => _nodes.SelectMany(node => node.AsMember);
+
+    /// <summary>Is called again and again while a test waits.</summary>
+    public Action? OnTick { get; set; }
+
+    private string Released => Path.Combine(_folder, "released");
+
+    /// <summary>Puts the service's program beside a copy of the released libraries. It uses only their public API.</summary>
+    public Task InitializeAsync()
+    {
+        foreach (var file in Directory.GetFiles(ReleasedPrograms.WithLogs, "*", SearchOption.AllDirectories))
+        {
+            var copy = Path.Combine(Released, Path.GetRelativePath(ReleasedPrograms.WithLogs, file));
+            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+            File.Copy(file, copy);
+        }
+
+        File.Copy(Path.Combine(AppContext.BaseDirectory, Program), Path.Combine(Released, Program));
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Adds a node with a named subscription, or with a member of the group.</summary>
+    public ServiceNode Add(string name, bool hasFile = false, bool isMember = false)
+    {
+        var node = new ServiceNode(name, _folder);
+        _nodes.Add(node);
+        _settings[node] = $"""
+            {QuickCluster}
+            {ServiceProgram.InGroup} = {(isMember ? "on" : "off")}
+            hypertoken.log.path = "{(hasFile ? Path.Combine(_folder, $"{name}.db").Replace('\\', '/') : "")}"
+            """;
+        return node;
+    }
+
+    /// <summary>Starts a node, and waits until it has joined the cluster of a seed node, which may be itself, and has subscribed.</summary>
+    public Task StartAsync(ServiceNode node, Libraries libraries, ServiceNode seed)
+    {
+        // The files of the command list the libraries of its folder, the native ones included.
+        var folder = libraries == Libraries.Today ? AppContext.BaseDirectory : Released;
+        node.Command =
+        [
+            "dotnet", "exec",
+            "--depsfile", Path.Combine(folder, "hypertoken.deps.json"),
+            "--runtimeconfig", Path.Combine(folder, "hypertoken.runtimeconfig.json"),
+            Path.Combine(folder, Program),
+        ];
+        node.Start([seed], _settings[node]);
+        return UntilAsync($"{node} is ready", () => node.IsReady);
+    }
+
+    public async Task StopAsync(ServiceNode node)
+    {
+        node.Stop();
+        await UntilAsync($"{node} has stopped", () => node.HasEnded);
+        await node.KillAsync();
+    }
+
+    /// <summary>Publishes some messages, and waits until they are accepted.</summary>
+    public Task PublishAsync(ServiceNode node)
+    {
+        const int count = 20;
+        var total = node.Accepted.Count + count;
+        node.Publish(count);
+        return UntilAsync($"{node} has published", () => node.Accepted.Count >= total);
+    }
+
+    /// <summary>Waits until the named subscriptions of some nodes have heard all messages that were accepted so far.</summary>
+    public Task HearAsync(params ServiceNode[] nodes)
+    {
+        Number[] accepted = [.. Accepted];
+        return UntilAsync("the named subscriptions hear everything", () => !nodes.Any(node => accepted.Any(node.Named.Lacks)));
+    }
+
+    /// <summary>Waits until the group has handled all messages that were accepted so far.</summary>
+    public Task HandleAsync()
+    {
+        var accepted = Accepted.ToHashSet();
+        return UntilAsync("the group handles everything", () => accepted.IsSubsetOf(Handled.Select(each => each.Number)));
+    }
+
+    /// <summary>Waits for a condition. A gap, disorder or an unmarked repetition in a named subscription fails the test.</summary>
+    public async Task UntilAsync(string goal, Func<bool> isReached)
+    {
+        try
+        {
+            await Patience.UntilAsync(Check, () => goal);
+        }
+        catch (XunitException failure)
+        {
+            Assert.Fail(failure.Message + string.Concat(_nodes.Where(node => node.Life > 0).Select(node => $"\n{node}:\n{LogOf(node)}")));
+        }
+
+        bool Check()
+        {
+            _nodes.ForEach(node => node.ReadReports());
+            Assert.Empty(_nodes.SelectMany(node => node.Gaps));
+            OnTick?.Invoke();
+            return isReached();
+        }
+    }
+
+    /// <summary>Returns what the latest process of a node has logged so far.</summary>
+    public static string LogOf(ServiceNode node)
+    {
+        using var log = new StreamReader(new FileStream(node.LogPath, FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
+        return log.ReadToEnd();
+    }
+
+    public async Task DisposeAsync()
+    {
+        await Task.WhenAll(_nodes.Select(node => node.KillAsync()));
+        Directory.Delete(_folder, recursive: true);
+    }
+}

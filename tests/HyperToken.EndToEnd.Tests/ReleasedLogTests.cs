@@ -1,0 +1,111 @@
+extern alias specs;
+
+using specs::HyperToken.MultiNode.Service;
+
+namespace HyperToken.EndToEnd.Tests;
+
+/// <summary>Log files, cursors and groups outlast an upgrade from the released libraries, and a rollback to them.</summary>
+public sealed class ReleasedLogTests : IAsyncLifetime
+{
+    private readonly MixedService _service = new();
+
+    [ReleasedFact]
+    public Task Files_of_the_release_should_go_on_where_they_were() => GoOnFromFilesAsync(Libraries.Released, Libraries.Today);
+
+    [ReleasedFact]
+    public Task Files_of_today_should_go_on_where_they_were_after_a_rollback() => GoOnFromFilesAsync(Libraries.Today, Libraries.Released);
+
+    [ReleasedFact]
+    public async Task Cursors_that_members_keep_should_outlast_a_rolling_upgrade_and_a_rolling_rollback()
+    {
+        var (first, second) = (_service.Add("first"), _service.Add("second"));
+        await _service.StartAsync(first, Libraries.Released, seed: first);
+        await _service.StartAsync(second, Libraries.Released, seed: first);
+        await _service.PublishAsync(first);
+        await _service.HearAsync(first, second);
+
+        foreach (var libraries in (Libraries[])[Libraries.Today, Libraries.Released])
+        {
+            foreach (var (node, keeper) in ((ServiceNode, ServiceNode)[])[(second, first), (first, second)])
+            {
+                await _service.StopAsync(node);
+                await _service.PublishAsync(keeper);
+                await _service.StartAsync(node, libraries, seed: keeper);
+                await _service.PublishAsync(node);
+                await _service.HearAsync(first, second);
+            }
+        }
+
+        Assert.All([first, second], node => Assert.Equal((0, 0), (node.Named.Repeated, node.Named.Marked)));
+    }
+
+    [ReleasedFact]
+    public async Task Released_and_new_members_should_share_a_group_and_hand_it_over_in_both_directions()
+    {
+        var publisher = _service.Add("publisher");
+        var (released, today) = (_service.Add("released", isMember: true), _service.Add("today", isMember: true));
+        await _service.StartAsync(publisher, Libraries.Today, seed: publisher);
+        await _service.StartAsync(released, Libraries.Released, seed: publisher);
+        await _service.StartAsync(today, Libraries.Today, seed: publisher);
+        _service.OnTick = () => publisher.Publish(1);
+        await ShareAsync(dispatcher: released, today);
+
+        // The oldest node with a member dispatches.
+        await _service.StopAsync(released);
+        await _service.StartAsync(released, Libraries.Released, seed: publisher);
+        await ShareAsync(dispatcher: today, released);
+        await _service.StopAsync(today);
+        await _service.StartAsync(today, Libraries.Today, seed: publisher);
+        await ShareAsync(dispatcher: released, today);
+
+        Assert.DoesNotContain(_service.Handled.CountBy(each => each.Number), each => each.Value > 1);
+    }
+
+    public Task InitializeAsync() => _service.InitializeAsync();
+
+    public Task DisposeAsync() => _service.DisposeAsync();
+
+    /// <summary>Two subscribers stop in order and miss some messages. Their publisher is killed, which leaves a WAL behind.</summary>
+    private async Task GoOnFromFilesAsync(Libraries before, Libraries after)
+    {
+        var (publisher, subscriber) = (_service.Add("publisher", hasFile: true), _service.Add("subscriber", hasFile: true));
+        var member = _service.Add("member", hasFile: true, isMember: true);
+        await _service.StartAsync(publisher, before, seed: publisher);
+        await _service.StartAsync(subscriber, before, seed: publisher);
+        await _service.StartAsync(member, before, seed: publisher);
+        await _service.PublishAsync(publisher);
+        await _service.HearAsync(publisher, subscriber);
+        await _service.HandleAsync();
+        await _service.StopAsync(subscriber);
+        await _service.StopAsync(member);
+        await _service.PublishAsync(publisher);
+        await publisher.KillAsync();
+
+        // The subscriber starts alone, so only its own file can have its cursor. Only the publisher's file has the missed messages.
+        await _service.StartAsync(subscriber, after, seed: subscriber);
+        await _service.StartAsync(publisher, after, seed: subscriber);
+        await _service.StartAsync(member, after, seed: subscriber);
+        await _service.PublishAsync(publisher);
+        await _service.HearAsync(publisher, subscriber);
+        await _service.HandleAsync();
+
+        Assert.Equal((0, 0), (subscriber.Named.Repeated, subscriber.Named.Marked));
+        Assert.Equal(_service.Accepted.Count(), _service.Handled.Count());
+        Assert.All([publisher, subscriber, member], node => Assert.DoesNotContain("begins anew", MixedService.LogOf(node)));
+    }
+
+    /// <summary>Waits until both members have handled further messages, and the group lacks none.</summary>
+    private async Task ShareAsync(ServiceNode dispatcher, ServiceNode other)
+    {
+        const string dispatches = "This node dispatches";
+        await _service.UntilAsync($"{dispatcher} dispatches", () => MixedService.LogOf(dispatcher).Contains(dispatches));
+        foreach (var member in (ServiceNode[])[dispatcher, other])
+        {
+            var before = member.AsMember.Count;
+            await _service.UntilAsync($"{member} takes its share", () => member.AsMember.Count >= before + 20);
+        }
+
+        await _service.HandleAsync();
+        Assert.DoesNotContain(dispatches, MixedService.LogOf(other));
+    }
+}
