@@ -16,7 +16,7 @@ using HyperToken.Publishing;
 namespace HyperToken.Topics;
 
 /// <summary>
-/// Owns a peer's <see cref="TopicComponent"/>. It feeds that the objects that wait, and sends its packets and broadcasts.
+/// Owns a peer's <see cref="TopicComponent"/>. It passes in the objects that wait, and sends its packets and broadcasts.
 /// </summary>
 internal sealed class TopicHost : ComponentHost
 {
