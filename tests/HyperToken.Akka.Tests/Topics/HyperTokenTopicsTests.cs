@@ -111,6 +111,7 @@ public sealed class HyperTokenTopicsTests : TopicsTestKit
     [InlineData("off", new[] { "second" })]
     public async Task What_a_new_node_fetches_later_should_reach_its_subscribers_if_it_catches_up(string catchesUp, string[] expected)
     {
+        const long PublisherAge = TimeSpan.MicrosecondsPerHour;
         var peer = await StartPeerAsync(1, settings: Settings($"hypertoken.broadcast.catch-up = {catchesUp}"));
         var topics = await HyperTokenTopics.StartAsync(peer);
         var (subscriber, content) = (CreateTestProbe(), Sys.Serialization.FindSerializerForType(typeof(string)));
@@ -126,7 +127,8 @@ public sealed class HyperTokenTopicsTests : TopicsTestKit
         void Hear(ulong sequence, string text)
         {
             var payload = new Overlay.Topics.TopicMessage("topic", content.Identifier, "", content.ToBinary(text), Sender: "").ToPayload();
-            var body = new EnvelopeBody(PeerId.Derive(1, 9), Incarnation: 1, sequence, CreatedMicros: 0, Overlay.Topics.TopicMessage.MessageType, payload);
+            var body = new EnvelopeBody(
+                PeerId.Derive(1, 9), Incarnation: 1, sequence, PublisherAge, Overlay.Topics.TopicMessage.MessageType, payload);
             topics.Actor.Tell(new NodeMessage(new BroadcastsHeard([body])));
         }
     }
