@@ -9,7 +9,7 @@ internal sealed class LocalSubscribers(TopicRouter router)
 {
     private readonly Dictionary<Registration, Audience> _audiences = [];
     private readonly Dictionary<HostRef, HashSet<Registration>> _bySubscriber = [];
-    private readonly List<Registration> _patterns = [];
+    private readonly PatternIndex<Registration> _patterns = new();
     private readonly List<HostRef> _found = [];
     private readonly HashSet<HostRef> _foundByPattern = [];
     private ulong _lastMember;
@@ -35,7 +35,7 @@ internal sealed class LocalSubscribers(TopicRouter router)
         {
             _audiences.Add(registration, audience = new Audience());
             if (registration.Kind == RegistrationKind.Pattern)
-                _patterns.Add(registration);
+                _patterns.Add(registration.Name, registration);
         }
 
         _atOnce += (isAtOnce ? 1 : 0) - (audience.Subscribers.GetValueOrDefault(subscriber) ? 1 : 0);
@@ -56,7 +56,7 @@ internal sealed class LocalSubscribers(TopicRouter router)
         if (_bySubscriber[subscriber].Remove(registration) && _bySubscriber[subscriber].Count == 0)
             _bySubscriber.Remove(subscriber);
         if (audience.Subscribers.Count == 0 && _audiences.Remove(registration) && registration.Kind == RegistrationKind.Pattern)
-            _patterns.Remove(registration);
+            _patterns.Remove(registration.Name, registration);
 
         Register(registration, audience);
         return registration;
@@ -89,11 +89,8 @@ internal sealed class LocalSubscribers(TopicRouter router)
                 _found.Add(subscriber);
         }
 
-        foreach (var pattern in _patterns)
+        foreach (var pattern in _patterns.Matching(topic))
         {
-            if (!pattern.Covers(topic))
-                continue;
-
             // A subscription to the topic itself decides how the subscriber gets it.
             foreach (var (subscriber, wanted) in _audiences[pattern].Subscribers)
             {

@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>Holds the registrations of all nodes. It also remembers absent logs, because they fetch the missed messages when they return.</summary>
@@ -11,7 +13,7 @@ internal sealed class Registry(TopicContext context)
 
     private readonly Dictionary<TopicNode, Dictionary<Registration, Listener>> _byNode = [];
     private readonly Dictionary<string, List<Listener>> _byName = [];
-    private readonly List<Listener> _patterns = [];
+    private readonly PatternIndex<Listener> _patterns = new();
     private readonly Dictionary<string, Instant> _absentLogs = [];
     private readonly HashSet<TopicNode> _found = [];
     private int _count;
@@ -40,20 +42,21 @@ internal sealed class Registry(TopicContext context)
 
     /// <summary>Returns those who get what is published to a topic, and the topic's queues.</summary>
     public IEnumerable<Listener> SubscribersOf(string topic) =>
-        Named(topic).Concat(_patterns).Where(each => each.Registration.Kind == RegistrationKind.Queue || each.Registration.Covers(topic));
+        Named(topic).Concat(_patterns.Matching(topic).ToArray())
+            .Where(each => each.Registration.Kind == RegistrationKind.Queue || each.Registration.Covers(topic));
 
     /// <summary>Returns the other nodes that get a topic through their sessions, and whether anybody needs its broadcast.</summary>
     public (TopicNode[] Nodes, bool NeedsBroadcast) ReceiversOf(string topic)
     {
         var needsBroadcast = _byName.ContainsKey(AllTopics) || (_absentLogs.Count > 0 && (IsAbsent(topic) || IsAbsent(AllTopics)));
         _found.Clear();
-        Search(_byName.GetValueOrDefault(topic));
-        Search(_patterns);
+        Search(CollectionsMarshal.AsSpan(_byName.GetValueOrDefault(topic)));
+        Search(_patterns.Matching(topic));
         return ([.. _found], needsBroadcast);
 
-        void Search(List<Listener>? listeners)
+        void Search(ReadOnlySpan<Listener> listeners)
         {
-            for (var i = 0; i < listeners?.Count; i++)
+            for (var i = 0; i < listeners.Length; i++)
             {
                 var (node, registration) = (listeners[i].Node, listeners[i].Registration);
                 if (registration.NeedsBroadcast)
@@ -121,7 +124,11 @@ internal sealed class Registry(TopicContext context)
 
         _count++;
         (_byNode.GetValueOrDefault(node) ?? (_byNode[node] = [])).Add(registration, listener);
-        (registration.Kind == RegistrationKind.Pattern ? _patterns : _byName[registration.Name] = Named(registration.Name)).Add(listener);
+        if (registration.Kind == RegistrationKind.Pattern)
+            _patterns.Add(registration.Name, listener);
+        else
+            (_byName[registration.Name] = Named(registration.Name)).Add(listener);
+
         CountChange(registration);
         LogsVersion += IsOfLog(listener) ? 1 : 0;
         node.Session?.KeepsProbing |= registration.Kind == RegistrationKind.Member;
@@ -134,7 +141,7 @@ internal sealed class Registry(TopicContext context)
         _count--;
         _byNode[listener.Node].Remove(registration);
         if (registration.Kind == RegistrationKind.Pattern)
-            _patterns.Remove(listener);
+            _patterns.Remove(registration.Name, listener);
         else if (_byName[registration.Name].Remove(listener) && _byName[registration.Name].Count == 0)
             _byName.Remove(registration.Name);
 
