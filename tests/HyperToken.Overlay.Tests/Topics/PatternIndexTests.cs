@@ -8,7 +8,7 @@ public sealed class PatternIndexTests
 
     private readonly PatternIndex<int> _index = new();
 
-    /// <summary>The patterns include invalid ones, which another node may send. A common prefix moves them across the depth limit.</summary>
+    /// <summary>Some patterns are invalid, as those of another node may be. A common prefix moves them across the depth limit.</summary>
     [Theory]
     [InlineData(1, 0)]
     [InlineData(2, 0)]
