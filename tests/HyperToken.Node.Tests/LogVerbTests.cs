@@ -6,6 +6,7 @@ using Akka.Actor;
 using HyperToken.Node.MessageLog;
 using HyperToken.Node.Reporting;
 using HyperToken.Node.Tests.Simulate;
+using HyperToken.Overlay.Topics;
 using HyperToken.Relay.Overlay;
 using HyperToken.Topics;
 
@@ -43,6 +44,20 @@ public sealed class LogVerbTests : IDisposable
         using var config = new TemporaryFile(Setting);
         Assert.EndsWith("orders: tea", Assert.Single(await LinesAsync("--config", config.Path, "--topic", "orders", "--since", "1h")));
         Assert.Contains("keeps no message since 2999-01-01T00:00:00.000Z", (await Verb.RunAsync("log", LogPath, "--since", "2999-01-01")).Error);
+    }
+
+    [Fact]
+    public async Task The_type_of_a_Hyperion_object_should_be_named()
+    {
+        using var system = ActorSystem.Create("test", Setting);
+        var peer = await StartAsync(system);
+        byte[] content = [22, 0, 0, 0, 255, 16, 0, 0, 0, .. "Shop.Order, Shop"u8, 0];
+        await peer.BroadcastAsync(TopicMessage.MessageType, new TopicMessage("orders", 7413, "", content, Sender: "").ToPayload());
+
+        Assert.EndsWith("orders: (Shop.Order, 26 bytes, not text)", Assert.Single(await LinesAsync(LogPath)));
+        var shown = JsonSerializer.Deserialize<JsonElement>(Assert.Single(await LinesAsync(LogPath, "--json")));
+        Assert.Equal("Shop.Order", shown.GetProperty("objectType").GetString());
+        Assert.Equal(content, shown.GetProperty("base64").GetBytesFromBase64());
     }
 
     [Fact]

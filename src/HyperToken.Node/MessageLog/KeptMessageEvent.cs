@@ -5,6 +5,7 @@ using HyperToken.Node.Peer;
 using HyperToken.Node.Reporting;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Topics;
+using HyperToken.Topics;
 
 namespace HyperToken.Node.MessageLog;
 
@@ -15,6 +16,7 @@ namespace HyperToken.Node.MessageLog;
 /// <param name="Type">The type of the broadcast.</param>
 /// <param name="Topic">The topic of an object.</param>
 /// <param name="Manifest">The serializer's name for the type of an object.</param>
+/// <param name="ObjectType">The type of an object, if the message names it.</param>
 /// <param name="Client">The client of a relay that sent it.</param>
 /// <param name="Text">The content, if it is text.</param>
 /// <param name="Base64">The content otherwise.</param>
@@ -25,6 +27,7 @@ internal sealed record KeptMessageEvent(
     string Type,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Topic,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Manifest,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? ObjectType,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Client,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Text,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] byte[]? Base64) : ProgramEvent("message")
@@ -35,10 +38,11 @@ internal sealed record KeptMessageEvent(
         var content = (published?.Content ?? message.Payload).Span;
         var text = message.ClientId is not null ? PeerMessageEvent.TextOf(message) : Utf8.IsValid(content) ? Encoding.UTF8.GetString(content) : null;
         return new KeptMessageEvent(
-            Timestamp.Of(at), message.Origin.ToString(), message.Sequence, message.Type, published?.Topic, published?.Manifest, message.ClientId,
-            text, text is null ? content.ToArray() : null);
+            Timestamp.Of(at), message.Origin.ToString(), message.Sequence, message.Type, published?.Topic, published?.Manifest,
+            published is null ? null : ObjectTypes.FindName(published), message.ClientId, text, text is null ? content.ToArray() : null);
     }
 
-    public override IEnumerable<string> ToLines() =>
-        [$"{At} {Client ?? From[..8]} #{Number} {Topic ?? Type}: {Text ?? $"({Figure.Count(Base64!.Length, "byte")}, not text)"}"];
+    public override IEnumerable<string> ToLines() => [$"{At} {Client ?? From[..8]} #{Number} {Topic ?? Type}: {Text ?? Describe()}"];
+
+    private string Describe() => $"({(ObjectType is null ? "" : $"{ObjectType}, ")}{Figure.Count(Base64!.Length, "byte")}, not text)";
 }

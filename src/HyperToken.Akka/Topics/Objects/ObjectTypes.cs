@@ -1,0 +1,69 @@
+using System.Buffers.Binary;
+using System.Reflection.Metadata;
+using System.Text;
+using System.Text.RegularExpressions;
+using HyperToken.Overlay.Topics;
+
+namespace HyperToken.Topics;
+
+/// <summary>Names the type of an object for people, without reading the object. It accepts any bytes.</summary>
+internal static partial class ObjectTypes
+{
+    private const int MaxLength = 200;
+
+    /// <summary>Names are searched only in this many bytes or characters.</summary>
+    private const int MaxSearched = 4096;
+
+    private static readonly TypeNameParseOptions Parsing = new() { MaxNodes = 100 };
+
+    /// <summary>Returns a short, printable name without assemblies. It is the name in the message, so a stable name stays one.</summary>
+    public static string NameOf(TopicMessage message) => FindName(message) ?? $"unknown, of serializer {message.SerializerId}";
+
+    /// <summary>Like <see cref="NameOf"/>, but returns null if the message names no type.</summary>
+    public static string? FindName(TopicMessage message)
+    {
+        if (message.Manifest is { Length: > 0 } manifest)
+            return Qualified(manifest) is { } type ? Printable(Plain(type)) : $"{Printable(manifest)} of serializer {message.SerializerId}";
+
+        // Our Hyperion serializer writes a length first, and that of Akka.NET does not.
+        var start = message.Content.Span[..Math.Min(message.Content.Length, MaxSearched)];
+        var name = InJson(start) ?? InHyperion(start[Math.Min(sizeof(int), start.Length)..]) ?? InHyperion(start);
+        return name is null ? null : Printable(Plain(name));
+    }
+
+    /// <summary>An application's binder may write a name without an assembly.</summary>
+    private static TypeName? InJson(ReadOnlySpan<byte> content) =>
+        content is [(byte)'{', ..] && OutermostType().Match(Encoding.UTF8.GetString(content)) is { Success: true } found
+            ? Parse(found.Groups[1].Value)
+            : null;
+
+    /// <summary>Hyperion writes 255, or 251 with version tolerance, and then the name after its length.</summary>
+    private static TypeName? InHyperion(ReadOnlySpan<byte> content) =>
+        content is [255 or 251, _, _, _, _, .. var rest] && BinaryPrimitives.ReadUInt32LittleEndian(content[1..]) is var length
+        && length <= rest.Length
+            ? Qualified(Encoding.UTF8.GetString(rest[..(int)length]).Replace(",%core%", "", StringComparison.Ordinal))
+            : null;
+
+    private static TypeName? Qualified(string text) => Parse(text) is { AssemblyName: not null } name ? name : null;
+
+    private static TypeName? Parse(string text) =>
+        text.Length <= MaxSearched && TypeName.TryParse(text, out var name, Parsing) ? name : null;
+
+    private static string Plain(TypeName name) => name switch
+    {
+        { IsArray: true } => $"{Plain(name.GetElementType())}[{new string(',', name.GetArrayRank() - 1)}]",
+        { IsConstructedGenericType: true } => Arity().Replace(name.GetGenericTypeDefinition().FullName, "")
+            + $"<{string.Join(", ", name.GetGenericArguments().Select(Plain))}>",
+        _ => name.FullName,
+    };
+
+    private static string Printable(string text) =>
+        string.Concat(text.EnumerateRunes().Take(MaxLength + 1)
+            .Select((rune, index) => index == MaxLength ? "…" : Rune.IsControl(rune) ? "·" : rune.ToString()));
+
+    [GeneratedRegex("""^\{\s*(?:"\$id":\s*"\d+",\s*)?"\$type":\s*"([^"]+)["]""")]
+    private static partial Regex OutermostType();
+
+    [GeneratedRegex(@"`\d+")]
+    private static partial Regex Arity();
+}
