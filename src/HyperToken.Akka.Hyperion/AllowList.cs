@@ -17,6 +17,7 @@ internal sealed class AllowList : ITypeFilter
     private static readonly TypeNameParseOptions Parsing = new() { MaxNodes = 100 };
 
     private readonly HashSet<(string? Type, string? Assembly)> _names = [.. StandardTypes.All.Select(NameOf)];
+    private readonly HashSet<Type> _types = [.. StandardTypes.All];
     private readonly Dictionary<Assembly, ILookup<Type, Type>> _subtypes = [];
     private readonly Assembly[] _assemblies;
 
@@ -26,6 +27,9 @@ internal sealed class AllowList : ITypeFilter
         foreach (var type in named)
             Add(type);
     }
+
+    /// <summary>The standard types and the application's own.</summary>
+    public IEnumerable<Type> Types => _types;
 
     /// <summary>Whether a type can be copied field by field. Types of .NET cannot, because their fields may stand for files, threads or code.</summary>
     public static bool IsData(Type type) =>
@@ -95,7 +99,12 @@ internal sealed class AllowList : ITypeFilter
         if (type.IsConstructedGenericType)
             return [type.GetGenericTypeDefinition(), .. type.GenericTypeArguments];
         if (IsData(type))
-            return _names.Add(NameOf(type)) ? [.. NamedFieldsSerializer.FieldsOf(type).Select(field => field.FieldType), .. SubtypesOf(type)] : [];
+        {
+            _types.Add(type);
+            return _names.Add(NameOf(type))
+                ? [.. NamedFieldsSerializer.FieldsOf(type).Select(field => field.FieldType), .. SubtypesOf(type)]
+                : [];
+        }
 
         // An interface of .NET may be a generic argument. It admits no subtypes: a field of IComparable would admit nearly everything.
         if (type.IsInterface || type.IsEnum)

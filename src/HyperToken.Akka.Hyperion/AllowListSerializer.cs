@@ -1,6 +1,8 @@
 using System.Runtime.Serialization;
 using Akka.Actor;
+using Akka.Configuration;
 using Hyperion;
+using HyperToken.Topics;
 
 namespace HyperToken.Serializers;
 
@@ -16,12 +18,16 @@ internal sealed class AllowListSerializer : Akka.Serialization.Serializer
         : base(system)
     {
         var allowed = new AllowList(HyperionSettings.Read(system.Settings.Config).Types);
+        var names = new StableNames(allowed.Types);
+        if (names.Problem is { } problem)
+            throw new ConfigurationException(problem);
 
         // References are not preserved, because one could point into a field that an older reader skips.
         _hyperion = new Serializer(SerializerOptions.Default
             .WithPreserveObjectReferences(false)
             .WithTypeFilter(allowed)
-            .WithSerializerFactory([new WriterFactory(allowed, system), new ReaderFactory(system)]));
+            .WithPackageNameOverrides([name => StableNameWriter.CurrentNameOf(name, names)])
+            .WithSerializerFactory([new WriterFactory(allowed, names, system), new ReaderFactory(system)]));
     }
 
     public override int Identifier => 7413;

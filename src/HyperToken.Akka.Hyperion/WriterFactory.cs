@@ -5,6 +5,7 @@ using Akka.Util;
 using Hyperion;
 using Hyperion.SerializerFactories;
 using Hyperion.ValueSerializers;
+using HyperToken.Topics;
 
 namespace HyperToken.Serializers;
 
@@ -12,11 +13,12 @@ namespace HyperToken.Serializers;
 /// Chooses how a type is written, and leaves allowed collections to Hyperion. Hyperion's filter checks only the outermost object that is
 /// written. This factory checks all, so that the sender learns of a refusal.
 /// </summary>
-internal sealed class WriterFactory(AllowList allowed, ActorSystem system) : ValueSerializerFactory
+internal sealed class WriterFactory(AllowList allowed, StableNames names, ActorSystem system) : ValueSerializerFactory
 {
     private static readonly Type RuntimeType = typeof(Type).GetType();
 
-    public override bool CanSerialize(Serializer serializer, Type type) => !StandardTypes.IsCollection(type) || allowed.RefusedPartOf(type) is not null;
+    public override bool CanSerialize(Serializer serializer, Type type) =>
+        !StandardTypes.IsCollection(type) || allowed.RefusedPartOf(type) is not null || StableNameWriter.NameOf(type, names) is not null;
 
     public override bool CanDeserialize(Serializer serializer, Type type) => false;
 
@@ -24,7 +26,7 @@ internal sealed class WriterFactory(AllowList allowed, ActorSystem system) : Val
     {
         // Hyperion asks no factory about values of Type, and shows its table of writers only here.
         typeMapping[RuntimeType] = Refusing("System.Type");
-        return typeMapping.GetOrAdd(type, WriterOf);
+        return typeMapping.GetOrAdd(type, WriterOf, serializer);
     }
 
     /// <summary>Fails only when a value is written: Hyperion also asks for the writers of types that are merely declared.</summary>
@@ -37,7 +39,7 @@ internal sealed class WriterFactory(AllowList allowed, ActorSystem system) : Val
         return array;
     }
 
-    private ValueSerializer WriterOf(Type type)
+    private ValueSerializer WriterOf(Type type, Serializer serializer)
     {
         if (type.IsAssignableTo(typeof(ISurrogated)))
             return new Substitute(value => ((ISurrogated)value).ToSurrogate(system));
@@ -48,7 +50,13 @@ internal sealed class WriterFactory(AllowList allowed, ActorSystem system) : Val
         if (type.Name.StartsWith("<>z__ReadOnly", StringComparison.Ordinal) && type.GenericTypeArguments is [var element])
             return new Substitute(value => ToArray((ICollection)value, element));
 
-        return allowed.RefusedPartOf(type) is { } refused ? Refusing(refused) : new NamedFieldsSerializer(type);
+        if (allowed.RefusedPartOf(type) is { } refused)
+            return Refusing(refused);
+
+        var writer = StandardTypes.IsCollection(type)
+            ? StableNameWriter.CollectionWriter(type, serializer)
+            : new NamedFieldsSerializer(type);
+        return StableNameWriter.NameOf(type, names) is { } name ? new StableNameWriter(type, name, writer) : writer;
     }
 
     /// <summary>Writes another object in the place of a value.</summary>

@@ -1,17 +1,16 @@
 using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
 using System.Runtime.Serialization;
-using System.Text;
-using System.Text.RegularExpressions;
 using Akka.Actor;
 using Akka.Dispatch.SysMsg;
 using Akka.Event;
+using Akka.Serialization;
 using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Topics;
 
 /// <summary>Makes objects of the messages of topics. Any thread may call it.</summary>
-internal sealed partial class TopicReader(ExtendedActorSystem system)
+internal sealed class TopicReader(ExtendedActorSystem system)
 {
     /// <summary>How much of a text from elsewhere to log.</summary>
     private const int MaxLogged = 200;
@@ -21,6 +20,7 @@ internal sealed partial class TopicReader(ExtendedActorSystem system)
 
     private readonly ILoggingAdapter _log = Logging.GetLogger(system, typeof(TopicReader));
     private readonly ConcurrentDictionary<string, long> _unreadable = new();
+    private readonly int _jsonId = SerializerIdentifierHelper.GetSerializerIdentifierFromConfig(typeof(NewtonSoftJsonSerializer), system);
 
     /// <summary>The numbers of objects that no serializer of this node could read.</summary>
     public IReadOnlyList<KeyValuePair<string, long>> UnreadableByType => _unreadable.ToArray();
@@ -30,7 +30,7 @@ internal sealed partial class TopicReader(ExtendedActorSystem system)
     {
         try
         {
-            var content = system.Serialization.Deserialize(ArrayOf(message.Content), message.SerializerId, message.Manifest);
+            var content = system.Serialization.Deserialize(ContentOf(message), message.SerializerId, message.Manifest);
             if (content is IPossiblyHarmful or ISystemMessage)
                 throw new SerializationException($"{content.GetType()} is for Akka.NET itself.");
 
@@ -49,21 +49,22 @@ internal sealed partial class TopicReader(ExtendedActorSystem system)
 
     private static string Shorten(string text) => text.Length <= MaxLogged ? text : $"{text[..MaxLogged]}…";
 
-    /// <summary>JSON and Hyperion have no manifest. They begin with the type's name and its assembly.</summary>
-    private static string TypeOf(TopicMessage message)
+    private byte[] ContentOf(TopicMessage message)
     {
-        var text = message.Manifest.Length > 0 ? message.Manifest : Encoding.UTF8.GetString(message.Content.Span[..Math.Min(message.Content.Length, 2 * MaxLogged)]);
-        return TypeName().Match(text) is { Success: true } found ? Shorten(found.Groups[1].Value)
-            : message.Manifest.Length > 0 ? $"{Shorten(message.Manifest)} of serializer {message.SerializerId}"
-            : $"unknown, of serializer {message.SerializerId}";
-    }
+        if (message.SerializerId != _jsonId)
+            return ArrayOf(message.Content);
 
-    [GeneratedRegex(@"([\p{L}_][\w.+`]*)(?:\[\[|, ?[\w.]+)")]
-    private static partial Regex TypeName();
+        // A process that only reads would not learn of a malformed name otherwise.
+        if (StableNameSearch.Names.Problem is { } problem)
+            HyperTokenExtension.For(system).Limits.WarnOf(nameof(StableNames), problem);
+
+        return JsonTypeNames.ToCurrent(ArrayOf(message.Content));
+    }
 
     private void Report(TopicMessage message, Exception cause)
     {
-        var type = TypeOf(message) is var name && (_unreadable.ContainsKey(name) || _unreadable.Count < MaxTypes) ? name : "others";
+        var name = ObjectTypes.NameOf(message);
+        var type = _unreadable.ContainsKey(name) || _unreadable.Count < MaxTypes ? name : "others";
         var count = _unreadable.AddOrUpdate(type, 1, static (_, before) => before + 1);
         HyperTokenExtension.For(system).Limits.WarnOf(
             $"unreadable {type}",

@@ -22,7 +22,7 @@ internal sealed class TopicWriter(ExtendedActorSystem system)
             var (serialization, topic, message, sender, isSelective) = state;
             var serializer = serialization.FindSerializerFor(message);
             var content = serializer.GetType() == typeof(NewtonSoftJsonSerializer)
-                ? ExactJson.Write(((NewtonSoftJsonSerializer)serializer).Settings, message)
+                ? JsonTypeNames.ToStable(ExactJson.Write(((NewtonSoftJsonSerializer)serializer).Settings, message))
                 : serializer.ToBinary(message);
             var path = sender is null || sender.IsNobody() ? "" : Serialization.SerializedActorPath(sender);
             return new TopicMessage(topic, serializer.Identifier, Serialization.ManifestFor(serializer, message), content, path)

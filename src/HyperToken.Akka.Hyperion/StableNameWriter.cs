@@ -1,0 +1,75 @@
+using System.Collections.Concurrent;
+using System.Text;
+using System.Text.RegularExpressions;
+using Hyperion;
+using Hyperion.SerializerFactories;
+using Hyperion.ValueSerializers;
+using HyperToken.Topics;
+
+namespace HyperToken.Serializers;
+
+/// <summary>Writes a type under its stable name. Hyperion can replace names only when it reads.</summary>
+internal sealed partial class StableNameWriter(Type type, string name, ValueSerializer inner) : ValueSerializer
+{
+    private const string Core = ", System.Private.CoreLib";
+
+    private readonly byte[] _manifest =
+        [ObjectSerializer.ManifestFull, .. BitConverter.GetBytes(Encoding.UTF8.GetByteCount(name)), .. Encoding.UTF8.GetBytes(name)];
+
+    /// <summary>Returns the name in Hyperion's form, or null if no part of the type has a stable name.</summary>
+    public static string? NameOf(Type type, StableNames names)
+    {
+        var own = AssemblyDetails().Replace(type.AssemblyQualifiedName!, "");
+        var stable = names.ToStable(own);
+        return stable == own ? null : stable.Replace(Core, $"{Core},%core%", StringComparison.Ordinal);
+    }
+
+    /// <summary>Returns the .NET name for a name that Hyperion has read. The allow-list is asked about the result.</summary>
+    public static string CurrentNameOf(string name, StableNames names)
+    {
+        var plain = name.Replace(",%core%", "", StringComparison.Ordinal);
+        return names.ToCurrent(plain) is var current && current != plain ? current : name;
+    }
+
+    /// <summary>
+    /// Returns Hyperion's own writer of a collection. Its factories are internal and store their result at once, so a second serializer
+    /// has to run them.
+    /// </summary>
+    public static ValueSerializer CollectionWriter(Type collection, Serializer main) =>
+        new Serializer(SerializerOptions.Default.WithPreserveObjectReferences(false).WithSerializerFactory([new Items(collection, main)]))
+            .GetSerializerByType(collection);
+
+    public override void WriteManifest(Stream stream, SerializerSession session)
+    {
+        // After the first time, Hyperion writes only a number.
+        if (session.ShouldWriteTypeManifest(type, out _))
+        {
+            session.TrackSerializedType(type);
+            stream.Write(_manifest, 0, _manifest.Length);
+        }
+        else
+        {
+            inner.WriteManifest(stream, session);
+        }
+    }
+
+    public override void WriteValue(Stream stream, object value, SerializerSession session) => inner.WriteValue(stream, value, session);
+
+    public override object ReadValue(Stream stream, DeserializerSession session) => inner.ReadValue(stream, session);
+
+    public override Type GetElementType() => type;
+
+    [GeneratedRegex(@", (?:Version|Culture|PublicKeyToken)=[^,\]]+")]
+    private static partial Regex AssemblyDetails();
+
+    /// <summary>Leaves the items of a collection to the main serializer, which checks and names them.</summary>
+    private sealed class Items(Type collection, Serializer main) : ValueSerializerFactory
+    {
+        public override bool CanSerialize(Serializer serializer, Type type) => type != collection;
+
+        public override bool CanDeserialize(Serializer serializer, Type type) => false;
+
+        public override ValueSerializer BuildSerializer(
+            Serializer serializer, Type type, ConcurrentDictionary<Type, ValueSerializer> typeMapping) => main.GetSerializerByType(type);
+    }
+}

@@ -1,0 +1,33 @@
+using System.Text;
+using System.Text.RegularExpressions;
+using Newtonsoft.Json;
+
+namespace HyperToken.Topics;
+
+/// <summary>
+/// Replaces the names of types in finished JSON. That leaves the settings of Akka.NET's serializer alone, and an application's
+/// <c>SerializationBinder</c> goes on deciding about the .NET names.
+/// </summary>
+internal static partial class JsonTypeNames
+{
+    public static byte[] ToStable(byte[] json) =>
+        StableNameSearch.Names is { IsEmpty: false } names ? Replace(json, names.ToStable) : json;
+
+    public static byte[] ToCurrent(byte[] json) =>
+        StableNameSearch.Names is { IsEmpty: false } names ? Replace(json, names.ToCurrent) : json;
+
+    private static byte[] Replace(byte[] json, Func<string, string> translate)
+    {
+        var text = Encoding.UTF8.GetString(json);
+        var replaced = TypeProperty().Replace(text, found =>
+        {
+            var name = Regex.Unescape(found.Groups[1].Value);
+            return translate(name) is var other && other != name ? $"\"$type\":{JsonConvert.ToString(other)}" : found.Value;
+        });
+        return replaced == text ? json : Encoding.UTF8.GetBytes(replaced);
+    }
+
+    /// <summary>It cannot match inside a string, where quotes are escaped.</summary>
+    [GeneratedRegex("""(?<!\\)"\$type":"((?>[^"\\]+|\\.)*)["]""")]
+    private static partial Regex TypeProperty();
+}

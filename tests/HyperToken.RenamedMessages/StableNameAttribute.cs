@@ -1,0 +1,9 @@
+namespace HyperToken;
+
+/// <summary>The copy that docs/renaming-types.md describes.</summary>
+internal sealed class StableNameAttribute(string name) : Attribute
+{
+    public string Name => name;
+
+    public string[] Aliases { get; set; } = [];
+}
