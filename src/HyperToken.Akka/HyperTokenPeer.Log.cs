@@ -1,7 +1,9 @@
 using Akka.Actor;
 using HyperToken.Components;
+using HyperToken.Handlers;
 using HyperToken.Log;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Handlers;
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
@@ -30,7 +32,11 @@ public sealed partial class HyperTokenPeer
     {
         ArgumentNullException.ThrowIfNull(handler);
         ArgumentNullException.ThrowIfNull(onGap);
-        return new NamedHandler(this, name, handler, onGap).StartAsync(start);
+        NamedSubscriber.CheckName(name, nameof(name));
+        var rules = new HandlerRules { Backoff = TimeSpan.FromMilliseconds(100), MaxBackoff = Log.Settings.ConfirmTimeout };
+        var setup = new SubscriberSetup(rules, Log.Settings.SubscriberWindow) { Start = start, IsStrict = true };
+        var subscriber = new NamedSubscriber(this, topics: null, new SubscriptionKey(Topic: "", name), setup);
+        return new HandlerRunner<EnvelopeBody>(subscriber, (message, _) => handler(message), onGap).StartAsync();
     }
 
     /// <summary>Publishes a message to every peer. The task ends when enough peers have it in their log files.</summary>

@@ -1,3 +1,4 @@
+using System.Text;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Log;
 
@@ -39,6 +40,24 @@ internal sealed class CursorTable(Statements sql, Action<string> onDamage)
 
         onDamage($"the cursor of subscription {key}");
         return [];
+    }
+
+    public IReadOnlyList<(MemberCursorKey, byte[])> ReadAll() => ReadAll(sql["SELECT '', topic, name, cursor, checksum FROM cursors"]);
+
+    /// <summary>Reads rows of a node, a topic, a name, a cursor and its checksum. It leaves out those that are damaged.</summary>
+    public static IReadOnlyList<(MemberCursorKey, byte[])> ReadAll(Statement query)
+    {
+        List<(MemberCursorKey, byte[])> all = [];
+        using var rows = query.Read();
+        while (rows.Next())
+        {
+            if (Checksum.Of(rows.Bytes(3)) == rows.Integer(4))
+                all.Add((new MemberCursorKey(Text(0), Text(1), Text(2)), rows.Bytes(3).ToArray()));
+        }
+
+        return all;
+
+        string Text(int column) => Encoding.UTF8.GetString(rows.Bytes(column));
     }
 
     /// <summary>Saves a cursor. Returns true if it has pushed out the one that was saved longest ago.</summary>

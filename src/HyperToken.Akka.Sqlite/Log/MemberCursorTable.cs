@@ -36,6 +36,9 @@ internal sealed class MemberCursorTable(Statements sql, Action<string> onDamage)
         return [];
     }
 
+    public IReadOnlyList<(MemberCursorKey, byte[])> ReadAll() =>
+        CursorTable.ReadAll(sql["SELECT node, topic, name, cursor, checksum FROM member_cursors"]);
+
     /// <summary>Saves a cursor. Returns true if it has pushed out the one that was saved longest ago.</summary>
     public bool Save(MemberCursorKey key, byte[] cursor)
     {

@@ -67,6 +67,8 @@ internal sealed class SqliteLog : ILogStore
 
     public byte[]? ReadMemberCursor(MemberCursorKey key) => Use(() => _tables.ReadMemberCursor(key));
 
+    public IReadOnlyList<(MemberCursorKey Key, byte[] Cursor)> ReadAllCursors() => Use(() => _tables.ReadAllCursors());
+
     public IReadOnlyList<LogEntry> Read(StreamId stream, ulong from, int bytes) => Use(() => _tables.Entries.Read(stream, from, bytes));
 
     public DatedNumber LastBefore(StreamId stream, Instant time) => Use(() => _tables.Entries.LastBefore(stream, time));

@@ -39,7 +39,11 @@ internal sealed class NodeParts
     /// <summary>Null until the log has started.</summary>
     public PeerLog? Log { get; private set; }
 
-    public TopicReport TopicReport => new(_topicCounters, Topics?.Reader.UnreadableByType ?? []);
+    public TopicReport TopicReport => new(_topicCounters, Topics?.Reader.UnreadableByType ?? [])
+    {
+        LongMailboxes = Topics?.Slow.Mailboxes ?? [],
+        DroppedByReaders = Topics?.Slow.Dropped ?? 0,
+    };
 
     private TopicsHandle? Topics => _blueprint.Memory.Topics;
 

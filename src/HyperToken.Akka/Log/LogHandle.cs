@@ -74,7 +74,7 @@ internal sealed class LogHandle(HyperTokenExtension extension, Contact self, Hyp
     }
 
     private LogHost NewHost(ILogStore? store) => new(extension, settings.AskTimeout, store, _closed, output =>
-        new LogContext(self, IsMember: cluster is not null, Settings, settings.Peer, output)
+        new LogContext(self, Member: cluster?.Self ?? "", Settings, settings.Peer, output)
         {
             Offset = Offset,
             Now = extension.Clock.Now + Offset,

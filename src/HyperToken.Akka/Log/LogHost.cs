@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using HyperToken.Components;
+using HyperToken.Handlers;
 using HyperToken.Links;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
@@ -24,7 +25,6 @@ internal sealed class LogHost : ComponentHost
     /// <summary>Whether a named subscription's cursor can outlast the process. If not, its subscriber has been warned already.</summary>
     private readonly bool _keepsCursors;
     private readonly HashSet<string> _dialling = [];
-    private readonly HashSet<LogSubscriber> _subscribers = [];
 
     /// <param name="extension">The surroundings of the peer.</param>
     /// <param name="askTimeout">The time that the peer may take to answer.</param>
@@ -46,40 +46,20 @@ internal sealed class LogHost : ComponentHost
     /// <inheritdoc cref="LogComponent.ReadOwnRecent"/>
     public IReadOnlyCollection<LogEntry> ReadOwnRecent() => _log.ReadOwnRecent();
 
-    public override void Handle(NodeSignal signal, Instant now)
-    {
-        if (signal is StartSubscription { Subscriber.Target: LogSubscriber subscriber } && _subscribers.Add(subscriber))
-            Actor.Watch(subscriber.Actor);
-
-        base.Handle(signal, now);
-    }
-
     public override bool TryReceive(object message, IActorRef sender, Instant now)
     {
-        switch (message)
-        {
-            case Terminated { ActorRef: var stopped }:
-                foreach (var subscriber in _subscribers.Where(each => each.Actor.Equals(stopped)).ToArray())
-                    _log.Handle(new SubscriberStopped(new HostRef(subscriber)), now);
+        if (message is Dialled dialled)
+            OnDialled(dialled, now);
 
-                return true;
-            case Dialled dialled:
-                OnDialled(dialled, now);
-                return true;
-            default:
-                return false;
-        }
+        return message is Dialled;
     }
 
     public override void Signal(NodeSignal signal)
     {
         switch (signal)
         {
-            case SubscriberSignal { Subscriber.Target: LogSubscriber subscriber } forSubscriber:
+            case SubscriberSignal { Subscriber.Target: NamedSubscriber subscriber } forSubscriber:
                 subscriber.Handle(forSubscriber, Actor.Self);
-                if (signal is SubscriptionEnded)
-                    _subscribers.Remove(subscriber);
-
                 break;
             case CursorSought sought:
                 Announce(sought);
@@ -136,6 +116,7 @@ internal sealed class LogHost : ComponentHost
         log.Info("{Subject} {Outcome}", subject, sought.Origin switch
         {
             SubscriptionOrigin.Cursor => "goes on from its cursor",
+            SubscriptionOrigin.Rewound => "goes on from the time to which an operator has rewound it",
             SubscriptionOrigin.LateCursor => "has found its earlier cursor, and goes back for the messages that it has skipped",
             _ => "has no earlier cursor, and begins anew",
         });

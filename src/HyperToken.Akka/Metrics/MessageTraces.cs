@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Diagnostics;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Metrics;
@@ -38,10 +39,44 @@ internal static class MessageTraces
             ? Describe(Source.StartActivity("receive", ActivityKind.Consumer, parent), message.Topic, peer)
             : null;
 
+    /// <summary>Begins the span in which the application handles a message. Returns null if nobody wants it.</summary>
+    public static Activity? StartProcess(Confirmable message, SubscriptionKey subscription, in PeerId peer)
+    {
+        if (!AreWanted || message.Topic.Length == 0)
+            return null;
+
+        var span = Describe(Source.StartActivity("process", ActivityKind.Consumer, message.TraceContext), message.Topic, peer);
+        var name = subscription is { Name.Length: > 0, IsTransient: false } ? subscription.Name : null;
+        return span?.SetTag("messaging.message.id", message.Id).SetTag("hypertoken.attempt", message.Attempt)
+            .SetTag(subscription.IsGroup ? "messaging.consumer.group.name" : "messaging.destination.subscription.name", name);
+    }
+
+    /// <summary>Ends that span, and says why the attempt has failed if it has.</summary>
+    public static void EndProcess(Activity? span, Confirmable? message, Exception? failure)
+    {
+        if (span is null)
+            return;
+
+        var error = message switch
+        {
+            _ when failure is not null => failure.GetType().FullName,
+            { ParkReason: not null } => "parked",
+            { RetryDelay: not null } => "retry",
+            { Receipt.Attempt: { IsOpen: false, Job.IsConfirmed: false } } => "unconfirmed",
+            _ => null,
+        };
+        if (error is not null)
+            span.SetTag("error.type", error).SetStatus(ActivityStatusCode.Error, failure?.Message ?? message?.ParkReason);
+
+        span.Dispose();
+    }
+
     private static Activity? Describe(Activity? span, string topic, in PeerId peer)
     {
         span?.DisplayName = $"{span.OperationName} {topic}";
         return span?.SetTag("messaging.system", "hypertoken").SetTag("messaging.destination.name", topic)
+            .SetTag("messaging.operation.name", span.OperationName)
+            .SetTag("messaging.operation.type", span.Kind == ActivityKind.Producer ? "send" : span.OperationName)
             .SetTag("messaging.message.type", TopicMessage.MessageType).SetTag(PeerMetrics.PeerTag, peer.ShortId);
     }
 

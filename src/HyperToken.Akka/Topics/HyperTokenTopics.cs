@@ -106,10 +106,7 @@ public sealed partial class HyperTokenTopics : ITopics
 
     internal Task<ListenerInfo[]> ListenersAsync(ListListeners which) => Peer.AskAsync<ListenerInfo[]>(Actor, new NodeMessage(which));
 
-    /// <param name="request">The request.</param>
-    /// <param name="extraWait">How long the actor itself may have to wait for others before it answers.</param>
-    private Task RequestAsync(TopicRequest request, TimeSpan extraWait = default) =>
-        Peer.AskAsync<PeerRequests.Done>(Actor, new NodeMessage(request), extraWait);
+    private Task RequestAsync(TopicRequest request) => Peer.AskAsync<PeerRequests.Done>(Actor, new NodeMessage(request));
 
     internal Task RemoveAsync(Registration from, IActorRef subscriber)
     {

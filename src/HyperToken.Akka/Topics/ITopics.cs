@@ -6,6 +6,31 @@ namespace HyperToken.Topics;
 /// <summary>The methods of <see cref="HyperTokenTopics"/>, for actors that get a stand-in in their tests.</summary>
 public interface ITopics
 {
+    /// <summary>Lists the named subscriptions and groups of all nodes, and retries, skips, rewinds and deletes.</summary>
+    SubscriptionAdmin Subscriptions => throw new NotSupportedException($"{GetType()} does not implement {nameof(Subscriptions)}.");
+
+    /// <summary>
+    /// Reads a topic or a pattern with <c>await foreach</c>. The subscription begins and ends with the loop, which also ends when the peer
+    /// leaves. With a name or a group, call <see cref="Confirmable.Confirm"/> on each message.
+    /// </summary>
+    /// <typeparam name="T">The type of the objects. Subtypes match too, and objects of other types are passed over.</typeparam>
+    /// <param name="topic">A topic, or a pattern as for <see cref="SubscribePattern"/>.</param>
+    /// <param name="options">The name or the group, the order, and what follows a failure.</param>
+    /// <param name="cancellationToken">Ends the loop with an <see cref="OperationCanceledException"/>.</param>
+    /// <exception cref="ArgumentException">The topic or an option is out of range.</exception>
+    IAsyncEnumerable<Confirmable<T>> ReadAsync<T>(string topic, SubscriptionOptions<T> options, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType()} does not implement {nameof(ReadAsync)}.");
+
+    /// <summary>Calls a method for each message of a topic or a pattern.</summary>
+    /// <typeparam name="T">The type of the objects. Subtypes match too, and objects of other types are passed over.</typeparam>
+    /// <param name="topic">A topic, or a pattern as for <see cref="SubscribePattern"/>.</param>
+    /// <param name="options">The name or the group, the order, and what follows a failure.</param>
+    /// <param name="handler">The method, as <see cref="ITopicHandler{T}.HandleAsync"/> describes it.</param>
+    /// <returns>The subscription, once it has begun. In a cluster that is after the node has joined. Dispose it to end it.</returns>
+    /// <exception cref="ArgumentException">The topic or an option is out of range.</exception>
+    Task<IAsyncDisposable> HandleAsync<T>(string topic, SubscriptionOptions<T> options, Func<Confirmable<T>, CancellationToken, Task> handler) =>
+        throw new NotSupportedException($"{GetType()} does not implement {nameof(HandleAsync)}.");
+
     /// <inheritdoc cref="HyperTokenTopics.Subscribe"/>
     void Subscribe(string topic, IActorRef subscriber, TopicDelivery delivery = TopicDelivery.InOrder, bool withRecent = false);
 

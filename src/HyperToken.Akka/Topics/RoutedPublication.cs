@@ -19,7 +19,7 @@ internal sealed class RoutedPublication(TopicRoute route, string name, object me
     public Publication? Broadcast { get; init; }
 
     public RoutedObject Routed =>
-        new(route, name, Payload, new HostRef(new OwnObject(message, sender)), IsBroadcastAnyway: Broadcast is not null);
+        new(route, name, Payload, new HostRef(new OwnObject(name, message, sender, Payload)), IsBroadcastAnyway: Broadcast is not null);
 
     /// <summary>The number of nodes that get it, once it is routed.</summary>
     public int Receivers { get; set; }

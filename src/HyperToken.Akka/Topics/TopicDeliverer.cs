@@ -1,63 +1,69 @@
 using Akka.Actor;
-using HyperToken.Components;
+using HyperToken.Handlers;
 using HyperToken.Metrics;
+using HyperToken.Overlay.Handlers;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wiring;
-using HyperToken.Peers;
 
 namespace HyperToken.Topics;
 
-/// <summary>Deserializes objects, and tells them to the actors that the core has chosen. It runs in the topics' actor.</summary>
-internal sealed class TopicDeliverer(TopicReader reader, PeerId self, PeerClock clock) : ITopicOutput
+/// <summary>Deserializes objects, and hands them to the subscribers that the core has chosen. It runs in the topics' actor.</summary>
+internal sealed class TopicDeliverer(TopicReader reader, SlowSubscribers slow, PeerId self) : ITopicOutput
 {
     public TopicReader Reader => reader;
 
-    /// <summary>The actor that takes confirmations.</summary>
-    public IActorRef Topics { get; set; } = ActorRefs.Nobody;
-
     public void Deliver(TopicMessage message, ReadOnlySpan<HostRef> receivers)
     {
-        if (reader.Read(message) is not var (content, sender))
+        if (reader.Read(message) is not { } read)
             return;
 
         using var span = MessageTraces.StartReceive(message, self);
         foreach (var receiver in receivers)
-            ActorOf(receiver).Tell(content, sender);
+        {
+            if (receiver.Target is IActorRef actor)
+                actor.Tell(read.Content, read.Sender);
+            else
+                ((PlainSubscriber)receiver.Target!).Deliver(message, read);
+        }
+
+        slow.OnDelivered(message.Topic, receivers);
     }
 
     public void DeliverOwn(HostRef message, ReadOnlySpan<HostRef> receivers)
     {
         var own = (OwnObject)message.Target!;
         foreach (var receiver in receivers)
-            ActorOf(receiver).Tell(own.Content, own.Sender);
-    }
-
-    /// <summary>An object that this node cannot read is a gap. It would hold up the whole group otherwise.</summary>
-    public void Deliver(TopicMessage message, OpenTask task, HostRef member)
-    {
-        using var span = MessageTraces.StartReceive(message, self);
-        if (reader.Read(message) is var (content, sender))
         {
-            var received = Confirmable.Of(content, mayBeRepeated: false, Confirm);
-            task.Copy = received.Lease = new MemberLease(task.UnmarkedUntil, clock);
-            ActorOf(member).Tell(received, sender);
-            return;
+            if (receiver.Target is IActorRef actor)
+                actor.Tell(own.Content, own.Sender);
+            else
+                ((PlainSubscriber)receiver.Target!).Deliver(TopicMessage.TryRead(own.Payload.Span)!, (own.Content, own.Sender));
         }
 
-        var gap = new SubscriptionGap(task.Member.Name, task.Member.Label, Publisher: null, Count: 1) { IsUnreadable = true };
-        ActorOf(member).Tell(gap, ActorRefs.NoSender);
-        Confirm();
-
-        void Confirm() => Topics.Tell(new NodeMessage(new ConfirmTask(task)), ActorRefs.Nobody);
+        slow.OnDelivered(own.Topic, receivers);
     }
 
-    public void ReportGap(SubscriptionKey group, LogGap gap, HostRef member) =>
-        ActorOf(member).Tell(SubscriptionGap.Of(group, gap), ActorRefs.NoSender);
+    public void Deliver(TopicMessage message, OpenTask task)
+    {
+        using var span = MessageTraces.StartReceive(message, self);
+        MemberOf(task.Subscriber).Deliver(message, task);
+    }
 
-    private static IActorRef ActorOf(HostRef subscriber) => (IActorRef)subscriber.Target!;
+    public void Withdraw(OpenTask task) => MemberOf(task.Subscriber).Withdraw(new HostRef(task));
+
+    public object? KeyOf(TopicMessage message, HostRef member) =>
+        reader.Read(message) is { } read ? MemberOf(member).Setup.KeyOf(read.Content) : QueuedJob.UnknownKey;
+
+    public void ReportGap(SubscriptionKey group, LogGap gap, HostRef member) => MemberOf(member).ReportGap(SubscriptionGap.Of(group, gap));
+
+    public void StopMember(HostRef member) => MemberOf(member).Stop();
+
+    public void CloseMember(HostRef member) => MemberOf(member).Close();
+
+    private static GroupMember MemberOf(HostRef subscriber) => (GroupMember)subscriber.Target!;
 }
 
 /// <summary>An object that this node publishes, as its own subscribers get it.</summary>
-internal sealed record OwnObject(object Content, IActorRef? Sender);
+internal sealed record OwnObject(string Topic, object Content, IActorRef? Sender, ReadOnlyMemory<byte> Payload);

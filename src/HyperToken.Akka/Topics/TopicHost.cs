@@ -3,6 +3,7 @@ using Akka.Dispatch;
 using Google.Protobuf;
 using HyperToken.Components;
 using HyperToken.Configuration;
+using HyperToken.Handlers;
 using HyperToken.Links;
 using HyperToken.Log;
 using HyperToken.Overlay;
@@ -26,6 +27,8 @@ internal sealed class TopicHost : ComponentHost
     private readonly TopicContext _context;
     private readonly TopicComponent _topics;
     private readonly TopicDeliverer _deliverer;
+    private readonly ActorFeeders _feeders = new();
+    private readonly SlowSubscribers _slow;
     private readonly PublishQueue _queue;
     private readonly PublishQueue _broadcasts;
     private readonly TaskCompletionSource _overflowed = new();
@@ -50,7 +53,8 @@ internal sealed class TopicHost : ComponentHost
         };
         (_broadcasts, _hasFile, _hasSelectiveTopics) = (broadcasts, log.HasFile, settings.SelectiveTopics.Count > 0);
         _context = new TopicContext(self, node, settings.Peer, log.Settings, this) { Now = Clock.Now, MaxLinks = settings.MaxLinks };
-        _deliverer = new TopicDeliverer(new TopicReader((ExtendedActorSystem)extension.System), self.Id, Clock);
+        _slow = new SlowSubscribers(extension);
+        _deliverer = new TopicDeliverer(new TopicReader((ExtendedActorSystem)extension.System), _slow, self.Id);
         _topics = new TopicComponent(_context, _deliverer, log.HasFile);
         _queue = new PublishQueue(settings.Publish);
         _queue.Pause(true);
@@ -68,20 +72,23 @@ internal sealed class TopicHost : ComponentHost
         host.Outbox.Add(NodePart.Peer, peer);
         var actor = ComponentActor.Start(host, extension.System, $"topics-{self.Id.ShortId}", Dispatchers.DefaultDispatcherId);
         var writer = new TopicWriter((ExtendedActorSystem)extension.System);
-        return new TopicsHandle(actor, host._queue, host._deliverer.Reader, writer, host._overflowed.Task);
+        return new TopicsHandle(actor, host._queue, host._deliverer.Reader, writer, host._overflowed.Task)
+        {
+            Feeders = host._feeders,
+            Slow = host._slow,
+        };
     }
 
     public override void OnStarted(IActorContext actor)
     {
         base.OnStarted(actor);
-        _deliverer.Topics = actor.Self;
         if (!_queue.TrySleep(actor.Self) || _hasSelectiveTopics)
             _topics.Handle(new StartRouter(), Clock.Now);
     }
 
     public override void Handle(NodeSignal signal, Instant now)
     {
-        if (signal is AddSubscriber { Subscriber.Target: IActorRef subscriber })
+        if (signal is AddSubscriber { Subscriber.Target: var target } && (target as IActorRef ?? (target as Subscriber)?.Feeder?.Actor) is { } subscriber)
             Actor.Watch(subscriber);
 
         base.Handle(signal, now);
@@ -96,6 +103,8 @@ internal sealed class TopicHost : ComponentHost
                 return true;
             case Terminated { ActorRef: var stopped }:
                 _topics.Handle(new RemoveStopped(new HostRef(stopped)), now);
+                _feeders.OnStopped(stopped);
+                _slow.OnStopped(stopped);
                 return true;
             case AcknowledgedRequest acknowledged:
                 Handle(acknowledged.Request, now);

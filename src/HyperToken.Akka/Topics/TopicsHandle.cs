@@ -1,6 +1,7 @@
 using Akka.Actor;
 using HyperToken.Components;
 using HyperToken.Configuration;
+using HyperToken.Handlers;
 using HyperToken.Links.Sockets;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Topics;
@@ -17,6 +18,10 @@ namespace HyperToken.Topics;
 internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicReader Reader, TopicWriter Writer, Task Overflowed)
     : INoSerializationVerificationNeeded
 {
+    public required ActorFeeders Feeders { get; init; }
+
+    public required SlowSubscribers Slow { get; init; }
+
     /// <summary>
     /// Whether strangers cannot be linked to a peer: it has no key for links over a network, or a secret or a cluster around it.
     /// </summary>
@@ -33,4 +38,10 @@ internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicRe
 internal sealed record TopicReport(TopicCounters Counters, IReadOnlyList<KeyValuePair<string, long>> Unreadable)
 {
     public static readonly TopicReport Idle = new(new TopicCounters(), []);
+
+    /// <inheritdoc cref="SlowSubscribers.Mailboxes"/>
+    public IReadOnlyList<KeyValuePair<string, long>> LongMailboxes { get; init; } = [];
+
+    /// <inheritdoc cref="SlowSubscribers.Dropped"/>
+    public long DroppedByReaders { get; init; }
 }

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using HyperToken.Log;
+using HyperToken.Handlers;
 using HyperToken.Node.CommandLine;
 using HyperToken.Node.Reporting;
 
@@ -21,8 +21,8 @@ internal sealed class SubscriptionOptions
         _since.Needs(_name, "--since needs --subscription NAME");
         _name.Validators.Add(result =>
         {
-            if (result.GetValue(_name) is { Length: 0 or > LogSubscriber.MaxNameLength } name)
-                result.AddError($"--subscription is '{Printable.Of(name)}'; allowed: 1 to {LogSubscriber.MaxNameLength} characters");
+            if (result.GetValue(_name) is { Length: 0 or > NamedSubscriber.MaxNameLength } name)
+                result.AddError($"--subscription is '{Printable.Of(name)}'; allowed: 1 to {NamedSubscriber.MaxNameLength} characters");
         });
     }
 

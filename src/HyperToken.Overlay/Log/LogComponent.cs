@@ -42,6 +42,9 @@ internal sealed class LogComponent : INodeComponent
     private readonly StreamEnds _ends;
     private readonly HandOverSender _handOver;
     private readonly HandOverReceiver _takeOver;
+    private readonly SubscriptionSurvey _survey;
+    private readonly SubscriptionSteering _steering;
+    private readonly IdleWatch _idle;
 
     /// <summary>The latest question of each kind from each peer. Answers cost searches, so a flood of questions gets few.</summary>
     private readonly OrderedDictionary<(LogPeer From, LogMessage.SaysOneofCase Kind), LogMessage> _questions = [];
@@ -73,6 +76,10 @@ internal sealed class LogComponent : INodeComponent
         _takeOver = new HandOverReceiver(context, _catalog, _local, _file, _heads, _fetcher, _requests);
         _readers = new LogReaders(context, _catalog, _local, _partners, _fetcher, _chunks);
         _subscriptions = new SubscriptionTable(context, _catalog, _keepers, _readers);
+        var local = new LocalSubscriptions(context, _catalog, _subscriptions, _cursors);
+        _survey = new SubscriptionSurvey(context, local, _partners, _requests);
+        _steering = new SubscriptionSteering(context, _survey, local, _keepers, _partners, _requests);
+        _idle = new IdleWatch(context, _survey, local, _partners);
         if (store is null)
             return;
 
@@ -129,6 +136,9 @@ internal sealed class LogComponent : INodeComponent
                 _ends.CloseOwn();
                 _handOver.Begin();
                 break;
+            case SteeringRequest request:
+                _steering.Handle(request);
+                break;
             default:
                 _subscriptions.Handle(signal);
                 break;
@@ -142,6 +152,7 @@ internal sealed class LogComponent : INodeComponent
         if (_context.Now >= _tickedAt + TickInterval || (_partners.IsStale && NeedsPartners))
             Tick();
 
+        _survey.Advance();
         var hasMore = FillFile();
         _takeOver.Advance(isLeaving: _handOver.HasBegun);
         _file?.Advance();
@@ -182,7 +193,11 @@ internal sealed class LogComponent : INodeComponent
 
     public LogReport Report() => new(
         _heads.HasTwin, _file?.Bytes, _file?.Failure?.Message, _context.Counters with { },
-        [.. _subscriptions.All.Select(each => each.Report()).OrderByDescending(each => (each.Delay, each.Gaps))]);
+        [.. _subscriptions.All.Select(each => each.Report()).OrderByDescending(each => (each.Delay, each.Gaps))])
+    {
+        // The watch may not have noticed yet that one of them runs here again.
+        Unattended = [.. _idle.Reports.ExceptBy(_subscriptions.All.Select(each => (each.Key.ShownTopic, each.Key.ShownName)), each => (each.Topic, each.Name))],
+    };
 
     private void OnNews(LogNews news)
     {
@@ -218,6 +233,9 @@ internal sealed class LogComponent : INodeComponent
                 break;
             case { FindCursor: not null } or { KeepCursor: not null }:
                 _keepers.OnRequest(from, frame.Message);
+                break;
+            case { ListSubscriptions: not null } or { Steer: not null }:
+                _steering.OnRequest(from, frame.Message);
                 break;
             case { HandOver: not null }:
                 _takeOver.OnOffer(from, frame.Message);
@@ -294,6 +312,7 @@ internal sealed class LogComponent : INodeComponent
         _heads.Advance();
         _ends.Advance();
         _keepers.HandOverOrphans();
+        _idle.Advance();
     }
 
     /// <summary>Walks on through the streams, which fetches what the file lacks. Returns true if it could go on at once.</summary>

@@ -10,15 +10,18 @@ namespace HyperToken.Overlay.Log;
 
 /// <summary>The surroundings that all parts of one log share.</summary>
 /// <param name="Self">The peer.</param>
-/// <param name="IsMember">Whether it belongs to a cluster. Then it believes only other members.</param>
+/// <param name="Member">Its address in a cluster, or empty.</param>
 /// <param name="Settings">The settings of the log.</param>
 /// <param name="Peer">The settings of the peer.</param>
 /// <param name="Output">The host.</param>
 /// <remarks>Its times go into files, so they count from 1970 and not from the start of the peer.</remarks>
-internal sealed record LogContext(Contact Self, bool IsMember, LogSettings Settings, PeerSettings Peer, INodeOutput Output)
+internal sealed record LogContext(Contact Self, string Member, LogSettings Settings, PeerSettings Peer, INodeOutput Output)
     : ComponentContext(Output)
 {
     private long _deliveries;
+
+    /// <summary>Whether it belongs to a cluster. Then it believes only other members.</summary>
+    public bool IsMember => Member.Length > 0;
 
     /// <summary>How far the log's clock is ahead of the peer's. It is fixed, so that the log's time never jumps.</summary>
     public required TimeSpan Offset { get; init; }

@@ -10,6 +10,9 @@ internal sealed record LogReport(bool HasTwin, long? FileBytes, string? FileFail
 {
     /// <summary>The report of a log that nobody has needed yet.</summary>
     public static readonly LogReport Idle = new(HasTwin: false, FileBytes: null, FileFailure: null, new LogCounters(), []);
+
+    /// <summary>Subscriptions and groups that have a backlog and run nowhere. One node reports them for all.</summary>
+    public IReadOnlyList<SubscriptionReport> Unattended { get; init; } = [];
 }
 
 /// <summary>How far a named subscription is behind.</summary>
@@ -18,13 +21,27 @@ internal sealed record LogReport(bool HasTwin, long? FileBytes, string? FileFail
 /// <param name="State">The thing that it waits for, if any.</param>
 /// <param name="Behind">The broadcasts beyond its last confirmation. Those of other topics count until it has passed them.</param>
 /// <param name="Delay">The age of the oldest of them.</param>
-/// <param name="Unconfirmed">The messages that the subscriber has and has not confirmed.</param>
+/// <param name="Unconfirmed">The messages that it has read, and that are neither confirmed nor parked.</param>
 /// <param name="Gaps">The gaps reported since the start.</param>
 internal sealed record SubscriptionReport(
     string Topic, string Name, SubscriptionState State, long Behind, TimeSpan Delay, int Unconfirmed, long Gaps)
 {
     /// <summary>Whether it has begun anew, and cannot tell if that was its first start or its cursor was lost.</summary>
     public bool MayHaveLostCursor { get; init; }
+
+    /// <summary>The number of messages that have failed and will come again.</summary>
+    public int Failing { get; init; }
+
+    public int Parked { get; init; }
+
+    /// <summary>The failed attempts since the start.</summary>
+    public long Failures { get; init; }
+
+    /// <summary>Whether failed or parked messages hold up the others.</summary>
+    public bool IsStalled { get; init; }
+
+    /// <summary>The oldest of the messages that are <see cref="Failing"/>, or else the oldest parked one, or null.</summary>
+    public Failure? OldestFailure { get; init; }
 }
 
 /// <summary>status.proto has the numbers of these values.</summary>

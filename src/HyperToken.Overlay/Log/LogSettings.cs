@@ -13,7 +13,11 @@ internal sealed record LogSettings
 
     public string NodeName { get; init; } = "";
 
-    public int MaxUnconfirmed { get; init; } = 64;
+    /// <summary>Null unless the user has set it.</summary>
+    public int? MaxUnconfirmed { get; init; }
+
+    /// <summary>The most unconfirmed messages of an actor or a stream.</summary>
+    public int SubscriberWindow => MaxUnconfirmed ?? 64;
 
     public TimeSpan ConfirmTimeout { get; init; } = TimeSpan.FromSeconds(30);
 

@@ -1,5 +1,7 @@
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Topics;
 
@@ -21,6 +23,12 @@ internal interface IRouterOutput
     /// <summary>Hands a message to one or all of the actors under a registration of this node.</summary>
     void Deliver(TopicMessage message, Registration to, bool isForAll);
 
-    /// <summary>Hands a message to a member of a group, and calls <see cref="GroupMembers.Confirm"/> when that has confirmed it.</summary>
+    /// <summary>Hands a message to a member of a group, and calls <see cref="GroupMembers.Settle"/> with the outcome.</summary>
     void Deliver(TopicMessage message, OpenTask task);
+
+    /// <summary>Takes a message away from the member that has it.</summary>
+    void Withdraw(OpenTask task);
+
+    /// <inheritdoc cref="ITopicOutput.KeyOf"/>
+    object? KeyOf(EnvelopeBody broadcast, HostRef member);
 }

@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Wire.Messages;
@@ -39,7 +40,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
         _subscribers = new LocalSubscribers(_router);
         _receiver = new BroadcastReceiver(context, _subscribers, output);
         _neighbours = new TopicNeighbours(context, _router);
-        _requests = new OpenRequests(context, _router);
+        _requests = new OpenRequests(context, _router, output);
         _departure = new TopicDeparture(context, _router);
     }
 
@@ -132,8 +133,16 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
 
     void IRouterOutput.Deliver(TopicMessage message, Registration to, bool isForAll) => Deliver(message, _subscribers.Under(to, isForAll));
 
-    void IRouterOutput.Deliver(TopicMessage message, OpenTask task) =>
-        _output.Deliver(message, task, _subscribers.Under(task.Member, isForAll: true)[0]);
+    void IRouterOutput.Deliver(TopicMessage message, OpenTask task)
+    {
+        task.Subscriber = _subscribers.Under(task.Member, isForAll: true)[0];
+        _output.Deliver(message, task);
+    }
+
+    void IRouterOutput.Withdraw(OpenTask task) => _output.Withdraw(task);
+
+    object? IRouterOutput.KeyOf(EnvelopeBody broadcast, HostRef member) =>
+        TopicMessage.TryRead(broadcast) is { } message ? _output.KeyOf(message, member) : null;
 
     private void Deliver(TopicMessage message, ReadOnlySpan<HostRef> receivers)
     {
@@ -184,8 +193,11 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     {
         switch (request)
         {
-            case ConfirmTask confirmed:
-                _router.Members.Confirm(confirmed.Task);
+            case SettleTask settled:
+                _router.Members.Settle(settled.Task, settled.Outcome);
+                break;
+            case SetRoom room:
+                _router.Members.OnRoom(room.Member, room.Room);
                 break;
             case AddSubscriber { WithRecent: true } add:
                 CancelRecall(add.To, add.Subscriber);
@@ -233,15 +245,22 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
             _router.Start();
 
         _subscribers.Add(request.To, request.Subscriber, request.IsAtOnce);
+        if (request.To.Kind == RegistrationKind.Member && _router.Groups.Find(request.To.Name, request.To.Label) is { } group)
+            (group.Ago, group.OrderedBy) = (request.Ago, request.IsOrdered ? request.Subscriber : HostRef.None);
+
         _requests.OnAdded(request);
     }
 
     private void Remove(RemoveSubscriber request)
     {
-        if (_subscribers.Remove(request.From, request.Subscriber) is { Kind: RegistrationKind.Member } member)
-            _requests.OnMemberRemoved(request, member);
-        else
+        if (_subscribers.Remove(request.From, request.Subscriber) is not { Kind: RegistrationKind.Member } member)
+        {
             _context.Answer(request.Caller);
+            return;
+        }
+
+        _output.StopMember(request.Subscriber);
+        _requests.OnMemberRemoved(request, member);
     }
 
     private void AddRecalling(BroadcastsRecalled recalled)
@@ -274,18 +293,3 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
 /// <param name="IsBroadcastAnyway">Whether the caller needs a broadcast even if no log listens.</param>
 internal readonly record struct RoutedObject(
     TopicRoute Route, string Name, ReadOnlyMemory<byte> Payload, HostRef Object, bool IsBroadcastAnyway);
-
-/// <summary>Hands objects to the subscribers of a node. These are calls and not signals, because each object makes one.</summary>
-internal interface ITopicOutput
-{
-    /// <summary>Hands over an object from another node.</summary>
-    void Deliver(TopicMessage message, ReadOnlySpan<HostRef> receivers);
-
-    /// <summary>Hands over an object of this node, which nobody has to deserialize.</summary>
-    void DeliverOwn(HostRef message, ReadOnlySpan<HostRef> receivers);
-
-    /// <summary>Hands an object to a member of a group. Its confirmation is a <see cref="ConfirmTask"/>.</summary>
-    void Deliver(TopicMessage message, OpenTask task, HostRef member);
-
-    void ReportGap(SubscriptionKey group, LogGap gap, HostRef member);
-}

@@ -23,6 +23,9 @@ public sealed record TopicMessage(string Topic, int SerializerId, string Manifes
     /// <summary>The span that has published it, or empty.</summary>
     internal string TraceParent { get; init; } = "";
 
+    /// <summary>The default if the publisher runs an earlier version.</summary>
+    internal ObjectStamp Stamp { get; init; }
+
     /// <summary>The payload of the broadcast.</summary>
     public byte[] ToPayload() => new TopicPayload
     {
@@ -33,14 +36,16 @@ public sealed record TopicMessage(string Topic, int SerializerId, string Manifes
         Sender = Sender,
         IsSelective = IsSelective,
         TraceParent = TraceParent,
+        Id = Stamp.Id,
+        PublishedAt = (ulong)Stamp.At.Micros,
     }.ToByteArray();
 
-    /// <summary>Whether a broadcast belongs to a topic, whose name is given in UTF-8. It reads only the first fields.</summary>
-    internal static bool IsOf(ReadOnlySpan<byte> topic, EnvelopeBody broadcast) =>
+    /// <summary>Returns a broadcast's topic in UTF-8, or no bytes if it has none. It reads only the first fields.</summary>
+    internal static ReadOnlySpan<byte> TopicOf(EnvelopeBody broadcast) =>
         broadcast is { Type: MessageType, ClientId: null, Payload: var payload }
         && ProtobufReader.TryReadField(ref payload, out var field, out _, out var name)
         && (field != TopicPayload.DroppedFieldNumber || ProtobufReader.TryReadField(ref payload, out field, out _, out name))
-        && field == TopicPayload.TopicFieldNumber && name.Span.SequenceEqual(topic);
+        && field == TopicPayload.TopicFieldNumber ? name.Span : [];
 
     /// <summary>Whether a broadcast carries a message that <see cref="IsSelective"/>. It copies nothing.</summary>
     internal static bool IsOfSelectiveTopic(EnvelopeBody broadcast)
@@ -71,6 +76,7 @@ public sealed record TopicMessage(string Topic, int SerializerId, string Manifes
         {
             IsSelective = payload.IsSelective,
             TraceParent = payload.TraceParent,
+            Stamp = new ObjectStamp(payload.Id, new Instant((long)payload.PublishedAt)),
         }
         : null;
 }

@@ -24,6 +24,7 @@ internal sealed class TopicRouter : ISessionHandler
     private readonly Outbox _outbox;
     private readonly ReceiverChoice _receivers;
     private readonly HashSet<PeerId> _olderPeers = [];
+    private readonly HashSet<Registration> _loggedPatterns = [];
     private Instant _startedAt = Instant.Never;
     private Instant _joinedAt = Instant.Never;
     private bool _expectsOthers;
@@ -37,7 +38,7 @@ internal sealed class TopicRouter : ISessionHandler
         _exchange = new RegistryExchange(context, _sessions, Registry);
         _outbox = new Outbox(context, output, _sessions, Registry);
         _receivers = new ReceiverChoice(context, _sessions, Registry);
-        Groups = new GroupTable(context, _sessions, Registry, _exchange);
+        Groups = new GroupTable(context, output, _sessions, Registry, _exchange);
         Members = new GroupMembers(context, output, _sessions, Registry);
     }
 
@@ -131,6 +132,11 @@ internal sealed class TopicRouter : ISessionHandler
         _exchange.Register(registration, count);
         if (registration.Kind == RegistrationKind.Member && count > 0)
             Groups.Join(registration.Name, registration.Label);
+
+        // Publishers match only whole topics against logs, so a log with a pattern asks for all topics, as a file does.
+        if (registration.Kind is RegistrationKind.Named or RegistrationKind.Member && LoggedTopic.PatternOf(registration.Name) is not null
+            && (count > 0 ? _loggedPatterns.Add(registration) : _loggedPatterns.Remove(registration)))
+            _exchange.Register(new Registration(RegistrationKind.File, Registry.AllTopics, Label: "patterns"), Math.Min(1, _loggedPatterns.Count));
     }
 
     /// <summary>Begins a sync, and returns its number. Without sessions there is nothing to wait for, and the number is 0.</summary>
@@ -173,6 +179,7 @@ internal sealed class TopicRouter : ISessionHandler
 
         _sessions.Advance();
         _outbox.Advance();
+        Members.Advance();
         if (!IsReady)
             IsReady = _joinedAt != Instant.Never && _exchange.IsSynced(1)
                 && (!_expectsOthers || Nodes.Any() || _context.HasCome(_joinedAt + AloneAfter));
@@ -262,6 +269,9 @@ internal sealed class TopicRouter : ISessionHandler
                 break;
             case { Result: { } result }:
                 Groups.OnResult(from, result);
+                break;
+            case { Room: { } room }:
+                Groups.OnRoom(from, room);
                 break;
             case { Renewal: { } renewal }:
                 Members.OnRenewal(from, renewal);

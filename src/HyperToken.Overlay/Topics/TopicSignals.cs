@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Handlers;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire.Messages;
 using HyperToken.Overlay.Wiring;
@@ -44,6 +45,12 @@ internal sealed record AddSubscriber(Registration To, HostRef Subscriber) : Topi
     /// <summary>Whether it first gets the objects that the peer still keeps.</summary>
     public bool WithRecent { get; init; }
 
+    /// <summary>For a member: how far in the past its group begins, if that has no cursor.</summary>
+    public TimeSpan Ago { get; init; }
+
+    /// <summary>For a member: whether it tells the keys by which its group is ordered.</summary>
+    public bool IsOrdered { get; init; }
+
     /// <summary>Subscribers of topics and patterns do not start the router. They wait until a publisher greets their node.</summary>
     public bool StartsRouter { get; init; } = To.Kind is not (RegistrationKind.Topic or RegistrationKind.Pattern or RegistrationKind.Named);
 }
@@ -54,8 +61,11 @@ internal sealed record RemoveSubscriber(Registration From, HostRef Subscriber) :
 /// <summary>Ends all subscriptions of a subscriber that has stopped.</summary>
 internal sealed record RemoveStopped(HostRef Subscriber) : TopicRequest;
 
-/// <summary>A member of a group has handled a message.</summary>
-internal sealed record ConfirmTask(OpenTask Task) : TopicRequest;
+/// <summary>Says what a member of a group has made of a message.</summary>
+internal sealed record SettleTask(OpenTask Task, Outcome Outcome) : TopicRequest;
+
+/// <summary>Says how many messages a member of a group wants to have at once.</summary>
+internal sealed record SetRoom(Registration Member, int Room) : TopicRequest;
 
 /// <summary>Has the router take part, because an object waits for it.</summary>
 internal sealed record StartRouter : TopicRequest;

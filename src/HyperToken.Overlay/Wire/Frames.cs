@@ -49,7 +49,10 @@ internal enum LinkAbilities : ulong
     /// <summary>The hand-over of a log that leaves. Other peers are not asked.</summary>
     HandOver = 8,
 
-    All = Packs | Log | Sessions | HandOver,
+    /// <summary>Operators' requests about subscriptions. Other peers are not asked.</summary>
+    Steering = 16,
+
+    All = Packs | Log | Sessions | HandOver | Steering,
 }
 
 /// <summary>A packet between the topics of two peers. Only peers with <see cref="LinkAbilities.Sessions"/> know it.</summary>

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Wire;
@@ -36,7 +37,9 @@ internal sealed record LogFrame(LogMessage Message) : Frame
         && cursor is { Since: >= 0, Created: >= 0, Saved: >= 0, Version: <= long.MaxValue, Absorbed.Count: <= MaxAbsorbed }
         && cursor.Streams.DistinctBy(each => each.Stream).Count() == cursor.Streams.Count
         && cursor.Streams.All(
-            each => IsPlace(each.Stream, each.Read | each.Skipped | each.Lease | each.Start | each.ResumeAfter | each.ResumeTo))
+            each => IsPlace(each.Stream, each.Read | each.Skipped | each.Lease | each.Start | each.ResumeAfter | each.ResumeTo)
+                && RangeSet.AreBounds(each.Done) && RangeSet.AreBounds(each.Aside)
+                && each.Failures.All(failure => failure is { Attempts: >= 0 and < int.MaxValue / 2, At: >= 0 }))
         && cursor.Gaps.Count <= MaxGaps && cursor.Gaps.All(gap => gap.Publisher.Length is 0 or PeerId.Size && gap.First <= gap.Last && gap.Last <= long.MaxValue);
 
     private static bool IsValid(LogMessage message) => message switch
@@ -52,6 +55,9 @@ internal sealed record LogFrame(LogMessage Message) : Frame
         { KeepCursor: { } cursor } => IsValid(cursor),
         { Kept.Cursor: { } cursor } => IsValid(cursor),
         { CheckDisk: { } check } => check.Numbers.Count is > 0 and <= MaxItems && IsPlace(check.Stream, check.Numbers.Max()),
+        { Subscriptions: { } list } => list.Subscriptions.All(each => IsValid(each.Name)
+            && each is { Cursor: { Created: >= 0, Version: <= long.MaxValue }, DelayMillis: >= 0 and < long.MaxValue / TimeSpan.TicksPerMillisecond }),
+        { Steer: { } steer } => IsValid(steer.Name),
         _ => true,
     };
 

@@ -21,7 +21,7 @@ internal static class NodeWiring
         LogInputRead or DiskWaitEnded or LogHandedOver or LogReported or TopicsReported or LogRequest => NodePart.Peer,
 
         // A group is a named subscription whose subscriber is the group's dispatcher.
-        StartSubscription or StopSubscriptions or SubscriberStopped or DeliverySettled or GapHeard => NodePart.Log,
+        StartSubscription or StopSubscriptions or SubscriberStopped or DeliverySettled or GapHeard or SteeringRequest => NodePart.Log,
         SubscriberSignal { Key.IsGroup: true } => NodePart.Topics,
         SubscriberSignal => NodePart.Application,
 

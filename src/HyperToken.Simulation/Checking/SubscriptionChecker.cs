@@ -6,10 +6,11 @@ namespace HyperToken.Simulation.Checking;
 /// <summary>Judges one subscription over all its processes. Tell it the events in the order of their times.</summary>
 internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKind kind, string name, string topic)
 {
-    public const string NoSilentLoss = "an accepted message is delivered, or reported as a gap";
+    public const string NoSilentLoss = "an accepted message is handled, or reported as a gap";
     public const string NoFalseGap = "no gap names a message that a live node has";
     public const string Marks = "every repetition is marked";
     public const string Order = "a subscriber gets each publisher's messages in order";
+    public const string KeyOrder = "no message overtakes an unfinished one with its key";
     public const string Progress = "a subscription moves";
     public const string CursorFound = "a cursor that is kept is found";
     public const string LostCursorWarns = "a subscription that has lost its cursor warns";
@@ -23,13 +24,25 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     private readonly Dictionary<MessageHistory, Receipt> _receipts = [];
     private readonly Dictionary<ProcessHistory, Instant> _firstReceiptOf = [];
     private readonly Dictionary<(ProcessHistory Subscriber, ProcessHistory Publisher), ulong> _latest = [];
+    private readonly Dictionary<(ProcessHistory Publisher, int Key), ulong> _latestOfKey = [];
+
+    /// <summary>The messages that a handler has failed at, has taken long for, or could not read. They may come late.</summary>
+    private readonly HashSet<MessageHistory> _troubled = [];
+    private readonly HashSet<MessageHistory> _confirmed = [];
+
+    /// <summary>The messages that were parked or unreadable, so that later ones need not wait for them.</summary>
+    private readonly HashSet<MessageHistory> _setAside = [];
     private readonly List<GapHistory> _gaps = [];
     private readonly List<Run> _runs = [];
     private readonly Exceptions _exceptions = new(history, kind);
     private int _peakPace;
     private int _needlessMarks;
+    private bool _isRewound;
 
     public SubscriptionKind Kind => kind;
+
+    /// <summary>Returns the key by which a message is ordered. Null if there are no keys.</summary>
+    public Func<MessageHistory, int>? KeyOf { get; set; }
 
     /// <summary>The time of its latest message or gap.</summary>
     public Instant MovedAt { get; private set; }
@@ -63,9 +76,10 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         MovedAt = at;
         _firstReceiptOf.TryAdd(message.Publisher, at);
         CheckOrder(process, message, isMarked, at);
+        CheckKeyOrder(process, message, at);
         if (_receipts.TryGetValue(message, out var earlier))
             CheckRepetition(earlier, process, message, isMarked, at);
-        else if (kind == SubscriptionKind.Named)
+        else if (kind == SubscriptionKind.Named && !_troubled.Contains(message) && !_isRewound)
             CheckMarks(process, isMarked, at);
 
         _receipts[message] = new Receipt(process, at);
@@ -73,8 +87,25 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
 
     public void OnConfirmed(ProcessHistory process, MessageHistory message, Instant at)
     {
+        _confirmed.Add(message);
         if (_receipts[message] is var receipt && receipt.Process == process)
             receipt.ConfirmedAt = at;
+    }
+
+    /// <summary>Notes that an attempt will not simply succeed. From then on, only a confirmation counts as handling the message.</summary>
+    public void OnTrouble(MessageHistory message) => _troubled.Add(message);
+
+    public void OnParked(MessageHistory message) => _setAside.Add(message);
+
+    /// <summary>Notes that an operator has asked for messages again.</summary>
+    public void OnRewound() => _isRewound = true;
+
+    public void OnUnreadable(GapHistory gap, Instant at)
+    {
+        MovedAt = at;
+        _gaps.Add(gap);
+        foreach (var message in history.Messages.Where(gap.Names))
+            _ = _troubled.Add(message) | _setAside.Add(message);
     }
 
     public void OnGap(ProcessHistory process, GapHistory gap, Instant at)
@@ -112,7 +143,8 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     private Instant Since => kind == SubscriptionKind.Group ? Instant.Max(_runs[0].Since, _exceptions.CreatedAt) : _runs[0].Since;
 
     private IEnumerable<MessageHistory> Outstanding() => _runs.Count == 0 ? [] : history.Messages.Where(message =>
-        message.IsAccepted && message.Topic == topic && message.At > Since && !_receipts.ContainsKey(message)
+        message.IsAccepted && message.Topic == topic && message.At > Since
+        && !(_troubled.Contains(message) ? _confirmed.Contains(message) : _receipts.ContainsKey(message))
         && (kind != SubscriptionKind.Plain || _exceptions.IsOwedToPlain(message, _runs[0].Process)));
 
     /// <summary>A gap without numbers covers as many messages as it counts. Without a count, it covers those that are gone.</summary>
@@ -132,19 +164,34 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         ? null
         : _exceptions.OfLoss(message, _runs, _firstReceiptOf.GetValueOrDefault(message.Publisher, Instant.Never));
 
-    /// <summary>A named subscription goes back only after a late cursor, with marks. A plain one waits only for a while.</summary>
+    /// <summary>
+    /// A named subscription goes back only for a message with trouble or after a late cursor, with marks. A plain one waits only for a while.
+    /// </summary>
     private void CheckOrder(ProcessHistory process, MessageHistory message, bool isMarked, Instant at)
     {
         var latest = _latest.GetValueOrDefault((process, message.Publisher));
         _latest[(process, message.Publisher)] = Math.Max(latest, message.Number);
         var mayGoBack = kind switch
         {
-            SubscriptionKind.Named => isMarked && _exceptions.HasBegunAnew,
+            SubscriptionKind.Named => KeyOf is not null || (isMarked && (_exceptions.HasBegunAnew || _isRewound || _troubled.Contains(message))),
             SubscriptionKind.Plain => process.IsTroubled(message.At + -history.SettleTime, at) || !message.Publisher.IsCalm(message.At, at),
             _ => true,
         };
         if (message.Number < latest && !mayGoBack)
             history.Violate(Order, at, $"{name} on {process} gets {message} after number {latest}");
+    }
+
+    private void CheckKeyOrder(ProcessHistory process, MessageHistory message, Instant at)
+    {
+        if (KeyOf is null)
+            return;
+
+        var lane = (message.Publisher, KeyOf(message));
+        var latest = _latestOfKey.GetValueOrDefault(lane);
+        _latestOfKey[lane] = Math.Max(latest, message.Number);
+        if (message.Number < latest && !_confirmed.Contains(message) && !_setAside.Contains(message) && !_gaps.Exists(gap => gap.Names(message))
+            && !_exceptions.HasBegunAnew && !_isRewound)
+            history.Violate(KeyOrder, at, $"{name} on {process} gets {message} after number {latest}");
     }
 
     /// <summary>A restart that finds the last save marks only what its lease covers, for each publisher.</summary>
@@ -160,13 +207,13 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         var isFirstHand = !_exceptions.HasBegunAnew && (process.File is null
             ? history.Processes.TrueForAll(each => each.File is null)
             : _runs.TrueForAll(run => run.Process.File == process.File));
-        if (isFirstHand && _needlessMarks > _peakPace + (2 * new LogSettings().MaxUnconfirmed * _firstReceiptOf.Count))
+        if (isFirstHand && _needlessMarks > _peakPace + (2 * new LogSettings().SubscriberWindow * _firstReceiptOf.Count))
             history.Violate(FewMarks, at, $"{name} on {process} gets {_needlessMarks} marked messages for the first time");
     }
 
     private void CheckRepetition(Receipt earlier, ProcessHistory process, MessageHistory message, bool isMarked, Instant at)
     {
-        var isNeedless = kind == SubscriptionKind.Named && earlier.IsFinal(history);
+        var isNeedless = kind == SubscriptionKind.Named && earlier.IsFinal(history) && !_isRewound;
         if (isMarked && !isNeedless)
             return;
 

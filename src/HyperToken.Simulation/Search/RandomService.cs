@@ -15,6 +15,7 @@ internal sealed class RandomService
 
     private readonly Dice _dice;
     private readonly RandomFaults _faults;
+    private readonly RandomHandlers _handlers;
     private readonly string _topic;
     private bool _isPublishing = true;
 
@@ -25,7 +26,7 @@ internal sealed class RandomService
         {
             // With the shorter window, messages expire while a node is away.
             Peer = new() { Broadcast = new() { Repair = new() { Window = TimeSpan.FromSeconds(_dice.OneOf(30, 120, 120)) } } },
-            Log = new LogSettings { MaxUnconfirmed = _dice.OneOf(1, 8, 64) },
+            Log = new LogSettings { MaxUnconfirmed = _dice.OneOf<int?>(1, 8, null, null) },
             LinkTimeout = TimeSpan.FromSeconds(40),
             IsSelective = _dice.Chance(30),
         };
@@ -36,6 +37,7 @@ internal sealed class RandomService
             Service.Add(isCluster, hasFile: _dice.Chance(filePercent) || (!isCluster && nodes == 1));
 
         _faults = new RandomFaults(Service, _dice, Publish);
+        _handlers = new RandomHandlers(Service, _dice);
     }
 
     public Service Service { get; }
@@ -63,7 +65,7 @@ internal sealed class RandomService
             Service.RunFor(_dice.UpTo(_dice.OneOf(2, 15, 40)));
         }
 
-        Service.After(_dice.UpTo(20), () => _isPublishing = false);
+        Service.After(_dice.UpTo(20), () => (_isPublishing, _handlers.AreMended) = (false, true));
         while (_isPublishing || Service.Now < _faults.EndAt + (3 * Step)
             || (!IsSettled && Service.Now < Instant.Max(_faults.EndAt, MovedAt) + StallLimit))
             Service.RunFor(Step);
@@ -85,16 +87,19 @@ internal sealed class RandomService
     private void Subscribe()
     {
         var groupPercent = _topic.Length == 0 ? 0 : _dice.OneOf(0, 60, 100);
+        var ofGroup = _handlers.Draw();
         foreach (var node in Service.Nodes)
         {
+            var ago = _dice.OneOf(TimeSpan.Zero, TimeSpan.Zero, _dice.UpTo(20), TimeSpan.MaxValue);
             if (node == Service.Nodes[^1] || _dice.Chance(50))
-                node.Subscribe(SubscriptionKind.Named, _topic, _dice.OneOf(TimeSpan.Zero, TimeSpan.Zero, _dice.UpTo(20), TimeSpan.MaxValue))
-                    .Work = Work();
+                node.Subscribe(SubscriptionKind.Named, _topic, ago, _handlers.Draw()).Work = Work();
             if (_dice.Chance(groupPercent))
-                node.Subscribe(SubscriptionKind.Group, _topic).Work = Work();
+                node.Subscribe(SubscriptionKind.Group, _topic, handler: ofGroup).Work = Work();
             if (_topic.Length > 0 && _dice.Chance(30))
                 node.Subscribe(SubscriptionKind.Plain, _topic);
         }
+
+        _handlers.KeepRetrying();
 
         TimeSpan Work() => TimeSpan.FromMilliseconds(_dice.OneOf(0, 1, 1, 80, 80, 400));
     }

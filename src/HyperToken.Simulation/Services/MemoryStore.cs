@@ -40,6 +40,12 @@ internal sealed class MemoryStore : ILogStore
 
     public byte[]? ReadMemberCursor(MemberCursorKey key) => _memberCursors.GetValueOrDefault(key);
 
+    public IReadOnlyList<(MemberCursorKey Key, byte[] Cursor)> ReadAllCursors() =>
+    [
+        .. _cursors.Select(each => (new MemberCursorKey(Node: "", each.Key.Topic, each.Key.Name), each.Value)),
+        .. _memberCursors.Select(each => (each.Key, each.Value)),
+    ];
+
     public IReadOnlyList<LogEntry> Read(StreamId stream, ulong from, int bytes)
     {
         if (IsUnreadable)

@@ -65,9 +65,10 @@ internal sealed class ServiceNode(Service service, string label, bool isMember, 
     /// <param name="kind">The kind of subscription.</param>
     /// <param name="topic">The topic, or empty for the peer's broadcasts.</param>
     /// <param name="ago">How far in the past a named subscription begins.</param>
-    public SimulatedSubscriber Subscribe(SubscriptionKind kind, string topic, TimeSpan ago = default)
+    /// <param name="handler">The application's code, if it is not the default.</param>
+    public SimulatedSubscriber Subscribe(SubscriptionKind kind, string topic, TimeSpan ago = default, SimulatedHandler? handler = null)
     {
-        _subscribers.Add(new SimulatedSubscriber(service, this, kind, topic, ago));
+        _subscribers.Add(new SimulatedSubscriber(service, this, kind, topic, ago, handler ?? new SimulatedHandler()));
         _subscribers[^1].Start(Life);
         return _subscribers[^1];
     }

@@ -103,6 +103,9 @@ internal sealed class SimulatedApplication(Service service, NodeLife life) : ITo
             case SubscriberSignal { Subscriber.Target: SubscriberLife subscriber } forSubscriber:
                 subscriber.Handle(forSubscriber);
                 break;
+            case Answer { Caller.Target: Action<object?> read } answer:
+                read(answer.Result);
+                break;
             case Answer { Caller.Target: Action then }:
                 life.DoAfter(TimeSpan.Zero, then);
                 break;
@@ -142,15 +145,24 @@ internal sealed class SimulatedApplication(Service service, NodeLife life) : ITo
 
     void ITopicOutput.DeliverOwn(HostRef message, ReadOnlySpan<HostRef> receivers) => Deliver((Publication)message.Target!, receivers);
 
-    void ITopicOutput.Deliver(TopicMessage message, OpenTask task, HostRef member) =>
-        ((SubscriberLife)member.Target!).Receive(Read(message)!, () => task.MayBeRepeatedAt(life.Clock), new ConfirmTask(task));
+    void ITopicOutput.Deliver(TopicMessage message, OpenTask task) => SubscriberOf(task.Subscriber).Receive(Read(message)!, task);
 
-    void ITopicOutput.ReportGap(SubscriptionKey group, LogGap gap, HostRef member) => ((SubscriberLife)member.Target!).Receive(gap);
+    void ITopicOutput.Withdraw(OpenTask task) => SubscriberOf(task.Subscriber).Do(worker => worker.Withdraw(new HostRef(task)));
+
+    object? ITopicOutput.KeyOf(TopicMessage message, HostRef member) => SubscriberOf(member).KeyOf(Read(message)!);
+
+    void ITopicOutput.ReportGap(SubscriptionKey group, LogGap gap, HostRef member) => SubscriberOf(member).Receive(gap);
+
+    void ITopicOutput.StopMember(HostRef member) => SubscriberOf(member).Do(worker => worker.Stop());
+
+    void ITopicOutput.CloseMember(HostRef member) => SubscriberOf(member).Do(worker => worker.Close());
+
+    private static SubscriberLife SubscriberOf(HostRef subscriber) => (SubscriberLife)subscriber.Target!;
 
     private static void Deliver(Publication message, ReadOnlySpan<HostRef> receivers)
     {
         foreach (var receiver in receivers)
-            ((SubscriberLife)receiver.Target!).Receive(message, static () => false, confirmation: null);
+            SubscriberOf(receiver).Receive(message);
     }
 
     private byte[] PayloadOf(Publication message)

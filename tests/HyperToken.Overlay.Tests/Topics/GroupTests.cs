@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Handlers;
 using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Overlay.Tests.Topics;
@@ -62,13 +63,13 @@ public sealed class GroupTests
     }
 
     [Theory]
-    [InlineData("is late", 29, 31, true)]
+    [InlineData("is late, and of an earlier version", 29, 31, true)]
     [InlineData("falls silent", 2, 10, true)]
     [InlineData("stops", 0, 1, true)]
     [InlineData("has left before", 0, 1, false)]
     public void Another_member_should_get_the_message_if_the_first(string fault, int notBefore, int within, bool isMarked)
     {
-        var (network, nodes) = StartGroup(2);
+        var (network, nodes) = StartGroup(2, haveWorkers: fault != "is late, and of an earlier version");
         nodes[0].Dispatch("for the first");
         ConfirmAll(nodes[0]);
         if (fault == "has left before")
@@ -94,28 +95,60 @@ public sealed class GroupTests
     }
 
     [Fact]
-    public void Time_in_the_mailbox_should_not_count_as_being_late()
+    public void Time_in_the_mailbox_of_an_earlier_version_should_not_count_as_being_late()
     {
-        var (network, nodes) = StartGroup(1);
+        var (network, nodes) = StartGroup(1, haveWorkers: false);
         var deliveries = Enumerable.Range(0, 64).Select(i => nodes[0].Dispatch($"{i}")).ToArray();
         for (var i = 0; i < deliveries.Length; i++)
         {
             network.Run(3);
-            nodes[0].Do(router => router.Members.Confirm(nodes[0].Tasks[i].Task));
+            nodes[0].Do(router => router.Members.Settle(nodes[0].Tasks[i].Task, Outcome.Confirmed));
         }
 
         Assert.All(deliveries, delivery => Assert.Contains(delivery, nodes[0].Confirmed));
         Assert.Equal(64, nodes[0].Tasks.Count);
     }
 
+    [Theory]
+    [InlineData(false, 5)]
+    [InlineData(true, 30)]
+    public void A_member_should_keep_a_failure_from_a_dispatcher_of_an_earlier_version_until_the_pause_is_over(bool parks, int pause)
+    {
+        var kind = parks ? OutcomeKind.Parked : OutcomeKind.Failed;
+        var (network, nodes) = StartGroup(1, haveWorkers: false);
+        nodes[0].Dispatch("order");
+        nodes[0].Do(router => router.Members.Settle(nodes[0].Tasks[0].Task, new Outcome(kind) { Pause = TimeSpan.FromSeconds(5) }));
+        network.Run(pause - 1);
+        Assert.Single(nodes[0].Tasks);
+
+        network.Run(2);
+        Assert.Equal([false, true], nodes[0].Tasks.Select(task => task.IsMarked));
+    }
+
+    [Fact]
+    public void A_late_confirmation_should_withdraw_the_copy_of_another_member()
+    {
+        var (network, nodes) = StartGroup(2);
+        var delivery = nodes[0].Dispatch("order");
+        nodes[0].Do(router => router.Members.Settle(nodes[0].Tasks[0].Task, new Outcome(OutcomeKind.Failed)));
+        network.Run(1);
+        Assert.Equal(1, Assert.Single(nodes[1].Tasks).Task.Failures);
+
+        nodes[0].Do(router => router.Members.Settle(nodes[0].Tasks[0].Task, Outcome.Confirmed));
+        network.Run(1);
+        Assert.Equal([nodes[1].Tasks[0].Task], nodes[1].Withdrawn);
+        Assert.Contains(delivery, nodes[0].Confirmed);
+    }
+
     private static void Join(RouterNode[] nodes) => Array.ForEach(nodes, node => node.Do(router => router.Register(Member, 1)));
 
-    private static void ConfirmAll(RouterNode node) => node.Do(router => node.Tasks.ForEach(each => router.Members.Confirm(each.Task)));
+    private static void ConfirmAll(RouterNode node) => node.Do(router =>
+        node.Tasks.FindAll(each => !each.Task.IsReported).ForEach(each => router.Members.Settle(each.Task, Outcome.Confirmed)));
 
-    private static (RouterNetwork, RouterNode[]) StartGroup(int count)
+    private static (RouterNetwork, RouterNode[]) StartGroup(int count, bool haveWorkers = true)
     {
         var network = new RouterNetwork();
-        var nodes = network.Start(count);
+        var nodes = network.Start(count, haveWorkers);
         Join(nodes);
         network.Run(2);
         return (network, nodes);

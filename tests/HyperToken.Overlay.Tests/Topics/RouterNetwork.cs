@@ -1,5 +1,6 @@
 using System.Text;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Handlers;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Peer;
@@ -33,9 +34,9 @@ internal sealed class RouterNetwork(ulong seed = 1)
     public PeerSettings Settings { get; init; } = new();
 
     /// <summary>Starts a node that is linked to the last one only, so the others have to be introduced.</summary>
-    public RouterNode Add(PeerId? id = null, string member = "")
+    public RouterNode Add(PeerId? id = null, string member = "", bool hasWorkers = true)
     {
-        var self = new TopicNode(id ?? PeerId.Derive(seed, ++_lives), session: null) { Life = ++_lives << 20, Member = member };
+        var self = new TopicNode(id ?? PeerId.Derive(seed, ++_lives), session: null) { Life = ++_lives << 20, Member = member, HasWorkers = hasWorkers };
 
         // No two clocks agree.
         var node = new RouterNode(this, self, TimeSpan.FromSeconds(_random.Next(1000)));
@@ -50,9 +51,9 @@ internal sealed class RouterNetwork(ulong seed = 1)
         return node;
     }
 
-    public RouterNode[] Start(int count)
+    public RouterNode[] Start(int count, bool haveWorkers = true)
     {
-        RouterNode[] nodes = [.. Enumerable.Range(0, count).Select(_ => Add())];
+        RouterNode[] nodes = [.. Enumerable.Range(0, count).Select(_ => Add(hasWorkers: haveWorkers))];
         RunUntil(() => nodes.All(node => node.Router.IsReady && node.Router.Nodes.Count() == count - 1));
         return nodes;
     }
@@ -118,6 +119,8 @@ internal sealed class RouterNode : IRouterOutput, INodeOutput
 
     public List<(string Text, bool IsMarked, OpenTask Task)> Tasks { get; } = [];
 
+    public List<OpenTask> Withdrawn { get; } = [];
+
     /// <summary>The group whose subscription runs here.</summary>
     public GroupDispatcher? Dispatches { get; private set; }
 
@@ -177,6 +180,10 @@ internal sealed class RouterNode : IRouterOutput, INodeOutput
     void IRouterOutput.Deliver(TopicMessage message, OpenTask task) =>
         Tasks.Add((TextOf(message), task.MayBeRepeatedAt(Context.Now), task));
 
+    void IRouterOutput.Withdraw(OpenTask task) => Withdrawn.Add(task);
+
+    object? IRouterOutput.KeyOf(EnvelopeBody broadcast, HostRef member) => null;
+
     void INodeOutput.Signal(NodeSignal signal)
     {
         switch (signal)
@@ -193,7 +200,7 @@ internal sealed class RouterNode : IRouterOutput, INodeOutput
                     Dispatches = null;
                 });
                 break;
-            case DeliverySettled { Outcome: DeliveryOutcome.Confirmed } settled:
+            case DeliverySettled { Outcome.Kind: OutcomeKind.Confirmed } settled:
                 Confirmed.Add(settled.Delivery);
                 break;
         }

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Serialization;
 using HyperToken.Metrics;
 using HyperToken.Overlay.Topics;
+using HyperToken.Peers;
 using Serialization = Akka.Serialization.Serialization;
 
 namespace HyperToken.Topics;
@@ -10,6 +11,12 @@ namespace HyperToken.Topics;
 /// <summary>Makes messages of the objects of topics. Any thread may call it.</summary>
 internal sealed class TopicWriter(ExtendedActorSystem system)
 {
+    private readonly PeerClock _clock = HyperTokenExtension.For(system).Clock;
+    private ulong _lastId = (ulong)Random.Shared.NextInt64();
+
+    /// <summary>Returns the stamp of a message, or a new one if its publisher runs an earlier version.</summary>
+    public ObjectStamp StampOf(TopicMessage message) => message.Stamp.Id == 0 ? NextStamp() : message.Stamp;
+
     /// <summary>Returns the payload. It names the current span, if anybody wants traces.</summary>
     public byte[] Write(string topic, object message, IActorRef? sender, bool isSelective)
     {
@@ -17,9 +24,9 @@ internal sealed class TopicWriter(ExtendedActorSystem system)
         ArgumentNullException.ThrowIfNull(message);
 
         // Actor references get the address at which other nodes reach this one.
-        return Serialization.WithTransport(system, (system.Serialization, topic, message, sender, isSelective), static state =>
+        return Serialization.WithTransport(system, (system.Serialization, topic, message, sender, isSelective, NextStamp()), static state =>
         {
-            var (serialization, topic, message, sender, isSelective) = state;
+            var (serialization, topic, message, sender, isSelective, stamp) = state;
             var serializer = serialization.FindSerializerFor(message);
             var content = serializer.GetType() == typeof(NewtonSoftJsonSerializer)
                 ? JsonTypeNames.ToStable(ExactJson.Write(((NewtonSoftJsonSerializer)serializer).Settings, message))
@@ -28,8 +35,12 @@ internal sealed class TopicWriter(ExtendedActorSystem system)
             return new TopicMessage(topic, serializer.Identifier, Serialization.ManifestFor(serializer, message), content, path)
             {
                 IsSelective = isSelective,
+                Stamp = stamp,
                 TraceParent = MessageTraces.AreWanted && Activity.Current is { IdFormat: ActivityIdFormat.W3C, Id: { } id } ? id : "",
             }.ToPayload();
         });
     }
+
+    private ObjectStamp NextStamp() =>
+        new(Interlocked.Increment(ref _lastId), Overlay.Instant.Zero + (_clock.Calendar.GetUtcNow() - DateTimeOffset.UnixEpoch));
 }

@@ -49,6 +49,11 @@ internal sealed class LogPartners(LogContext context)
         && _unlinked.All(member => context.Now - member.WantedSince > LogRequests.Timeout)
         && All.All(peer => peer.IsSurveyed || peer.SilentSince + LogRequests.Timeout < context.Now);
 
+    /// <summary>The other members of the cluster, without those that are known to run no peer.</summary>
+    public IEnumerable<string> MembersWithPeers => (_members ?? []).Where(member => context.Now >= member.VacantUntil).Select(member => member.Node);
+
+    public IEnumerable<string> UnlinkedMembers => MembersWithPeers.Except(Known.Where(peer => peer.IsLinked).Select(peer => peer.Node ?? ""));
+
     /// <summary>The members that rank first are the directory.</summary>
     public static PeerId DirectoryRankOf(string node) => HashOf(node);
 
@@ -200,6 +205,8 @@ internal sealed class LogPeer(Contact contact)
     public bool KnowsLog => Abilities.HasFlag(LinkAbilities.Log);
 
     public bool TakesHandOvers => Abilities.HasFlag(LinkAbilities.HandOver);
+
+    public bool TakesSteering => Abilities.HasFlag(LinkAbilities.Steering);
 
     /// <summary>The cursors that it was sent in a hand-over and has not acknowledged.</summary>
     public int CursorsInFlight { get; set; }

@@ -131,7 +131,7 @@ internal sealed class LogReader(
 
     private LogEntry? NextOf(Track track)
     {
-        for (track.TryResume(); track.IsBehind; track.TryResume())
+        for (track.PassDone(); track.IsBehind; track.PassDone())
         {
             var entry = ReadAhead(track);
             if (entry?.First <= track.Next)
@@ -140,8 +140,7 @@ internal sealed class LogReader(
                 return entry;
             }
 
-            if (track.IsBehind
-                && !TryPass(track, last: Math.Min(entry?.First - 1 ?? track.Stream.Last, track.Resume?.After ?? ulong.MaxValue)))
+            if (track.IsBehind && !TryPass(track, last: Math.Min(entry?.First - 1 ?? track.Stream.Last, track.HoleLimit)))
                 break;
         }
 
@@ -186,6 +185,14 @@ internal sealed class LogReader(
 
         if (!context.HasCome(hole.AskAt) || chunks.IsArriving(hole.Stream.Id, hole.First) || fetcher.TryFill(hole))
             return false;
+
+        // These were reported when they could not be read.
+        if (hole.Last <= track.Aside.EndOfRangeWith(hole.First))
+        {
+            track.Aside.Remove(hole.First, hole.Last);
+            track.MarkRead(hole.Last);
+            return true;
+        }
 
         if (PrecedesStart(hole))
         {

@@ -11,6 +11,8 @@ internal readonly record struct Position(ulong Read, ulong Skipped)
 /// <summary>One reader's progress in one stream.</summary>
 internal sealed class Track(LogStream stream)
 {
+    public const int MaxAsideRanges = 256;
+
     public LogStream Stream => stream;
 
     public Position Position { get; private set; }
@@ -40,8 +42,17 @@ internal sealed class Track(LogStream stream)
     /// <summary>The last message that was passed over because the reader began later.</summary>
     public ulong Start { get; set; }
 
-    /// <summary>During a replay, its last message and the position from which the reader then goes on.</summary>
-    public (ulong After, Position To)? Resume { get; set; }
+    /// <summary>The messages ahead that the reader passes over, because an earlier life or lineage has confirmed them.</summary>
+    public RangeSet Done { get; set; } = new();
+
+    /// <summary>The messages that could not be read. Each life tries them again, but none waits for them.</summary>
+    public RangeSet Aside { get; set; } = new();
+
+    /// <summary>The failures of an earlier life, until the reader reaches their messages.</summary>
+    public Dictionary<ulong, Failure> Failures { get; } = [];
+
+    /// <summary>The last message that a hole at the position can include.</summary>
+    public ulong HoleLimit => Math.Min(Done.First - 1, Aside.EndOfRangeWith(Next) ?? ulong.MaxValue);
 
     /// <summary>Whether the subscriber has got messages of this stream, and so would have to hear that its end is lost.</summary>
     public bool AwaitsEnd { get; set; }
@@ -50,15 +61,19 @@ internal sealed class Track(LogStream stream)
 
     public void BeginAfter(ulong number) => Seek(Position with { Skipped = Start = number });
 
-    /// <summary>Returns true if a replay has just ended.</summary>
-    public bool TryResume()
+    /// <summary>Moves past the messages that are done. Returns true if there were any.</summary>
+    public bool PassDone()
     {
-        if (Resume is not var (after, to) || Next <= after)
-            return false;
+        var before = Next;
+        while (Done.First <= Next)
+        {
+            if (Done.Ranges[0].Last >= Next)
+                MarkRead(Done.Ranges[0].Last);
 
-        Resume = null;
-        Seek(to.Next > Next ? to : Position);
-        return true;
+            Done.Remove(1, Next - 1);
+        }
+
+        return Next > before;
     }
 
     /// <summary>Moves on, and lets go of the entries that are read.</summary>

@@ -7,29 +7,43 @@ namespace HyperToken.Overlay.Log;
 internal sealed class Backlogs
 {
     private readonly Cursor[] _cursors;
-    private readonly Dictionary<StreamId, (ulong Next, int Cursors)> _streams = [];
+    private readonly Dictionary<StreamId, (RangeSet Unread, int Cursors)> _streams = [];
 
     public Backlogs(IEnumerable<KeptCopy> copies)
     {
-        _cursors = [.. copies.Select(copy => copy.Cursor)];
+        _cursors = [.. copies.Select(copy => copy.Cursor).Where(cursor => !cursor.IsDeleted)];
         foreach (var saved in _cursors.SelectMany(cursor => cursor.Streams))
         {
-            var (next, cursors) = _streams.GetValueOrDefault(saved.Stream.ToStream(), (ulong.MaxValue, 0));
-            _streams[saved.Stream.ToStream()] = (Math.Min(next, NextOf(saved)), cursors + 1);
+            var (unread, cursors) = _streams.GetValueOrDefault(saved.Stream.ToStream());
+            _streams[saved.Stream.ToStream()] = (AddUnread(saved, unread ?? new RangeSet()), cursors + 1);
         }
     }
 
     public bool IsEmpty => _cursors.Length == 0;
 
-    /// <summary>Returns the first message of a stream that is unread. A cursor that does not know the stream has read none.</summary>
-    public ulong FirstOf(StreamId stream) =>
-        IsEmpty ? ulong.MaxValue : _streams.TryGetValue(stream, out var known) && known.Cursors >= _cursors.Length ? known.Next : 1;
+    /// <summary>Returns the first message of a stream that is unread.</summary>
+    public ulong FirstOf(StreamId stream) => IsEmpty ? ulong.MaxValue : UnreadOf(stream)?.First ?? 1;
 
-    public bool Contains(LogEntry entry) => entry.Last >= FirstOf(entry.Stream);
+    public bool Contains(LogEntry entry) => !IsEmpty && UnreadOf(entry.Stream)?.Overlaps(entry.First, entry.Last) != false;
 
     /// <summary>Returns a cursor that has not read an entry.</summary>
-    public CursorName ReaderOf(LogEntry entry) =>
-        _cursors.First(cursor => !cursor.Streams.Any(saved => saved.Stream.ToStream() == entry.Stream && NextOf(saved) > entry.Last)).Name;
+    public CursorName ReaderOf(LogEntry entry) => _cursors.First(cursor => cursor.Streams.All(
+        saved => saved.Stream.ToStream() != entry.Stream || AddUnread(saved, new RangeSet()).Overlaps(entry.First, entry.Last))).Name;
 
-    private static ulong NextOf(CursorStream saved) => new Position(saved.Read, saved.Skipped).Next;
+    private static RangeSet AddUnread(CursorStream saved, RangeSet unread)
+    {
+        var next = new Position(saved.Read, saved.Skipped).Next;
+        foreach (var (first, last) in SavedTrack.DoneOf(saved).Ranges)
+        {
+            unread.Add(next, first - 1);
+            next = Math.Max(next, last + 1);
+        }
+
+        unread.Add(next, ulong.MaxValue);
+        return unread;
+    }
+
+    /// <summary>Returns null for all messages: a cursor that does not know the stream has read none.</summary>
+    private RangeSet? UnreadOf(StreamId stream) =>
+        _streams.TryGetValue(stream, out var known) && known.Cursors >= _cursors.Length ? known.Unread : null;
 }

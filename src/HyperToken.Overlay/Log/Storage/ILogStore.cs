@@ -27,6 +27,9 @@ internal interface ILogStore : IDisposable
     /// <summary>Reads a cursor that is kept for another member. Returns null if there is none, and no bytes if it is damaged.</summary>
     byte[]? ReadMemberCursor(MemberCursorKey key);
 
+    /// <summary>Returns all cursors that are not damaged. Those of this node and of groups have no node.</summary>
+    IReadOnlyList<(MemberCursorKey Key, byte[] Cursor)> ReadAllCursors();
+
     /// <summary>
     /// Returns the entries of a stream that end at or after a number, in order, with or without holes between them. It stops after the
     /// entry with which they reach <paramref name="bytes"/>.
@@ -94,7 +97,14 @@ internal readonly record struct SubscriptionKey(string Topic, string Name)
     /// <summary>Whether it belongs to a group, and runs on one node after the other.</summary>
     public bool IsGroup { get; init; }
 
-    public override string ToString() => $"{(IsGroup ? "group " : "")}'{Name}'{(Topic.Length == 0 ? "" : $" of topic '{Topic}'")}";
+    /// <summary>Whether it has no cursor, and ends with its subscriber. Its name only tells it from others.</summary>
+    public bool IsTransient { get; init; }
+
+    public string ShownTopic => Topics.LoggedTopic.Show(Topic);
+
+    public string ShownName => IsGroup ? $"{Name} (group)" : Name;
+
+    public override string ToString() => $"{(IsGroup ? "group " : "")}'{Name}'{(Topic.Length == 0 ? "" : $" of topic '{ShownTopic}'")}";
 }
 
 /// <summary>The number of a message in its stream, and a time at which it had been published.</summary>

@@ -68,6 +68,9 @@ internal sealed class LogFile
         return isRead;
     }
 
+    /// <inheritdoc cref="ILogStore.ReadAllCursors"/>
+    public IReadOnlyList<(MemberCursorKey Key, byte[] Cursor)>? ReadAllCursors() => Try(_store.ReadAllCursors);
+
     public void Append(LogStream stream, LogEntry entry)
     {
         if (Failure is not null && _bytes > _context.Peer.Broadcast.Repair.MaxBytes)

@@ -87,6 +87,30 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
         }
     }
 
+    /// <summary>Keeps an operator's cursor here and with other peers, and reports whether all have taken it.</summary>
+    public void Replace(Cursor cursor, LogPeer[] peers, Action<bool> report)
+    {
+        OnOtherCopy(cursor);
+        var isOwn = !cursor.Name.IsGroup && cursor.Name.Node == context.Settings.NodeName;
+        var hasAll = (isOwn ? kept.KeepOwn(cursor) : kept.Keep(cursor, context.Self.Id)) is null;
+        var keepers = Array.FindAll(peers, peer => Shares(cursor.Name, peer));
+        var open = keepers.Length + 1;
+        foreach (var keeper in keepers)
+            requests.Ask(keeper, new LogMessage { KeepCursor = cursor }, answer => Count(answer?.Kept is { Cursor: null }));
+
+        if (file is null)
+            Count(hasIt: true);
+        else
+            file.AfterCommit(failure => Count(failure is null));
+
+        void Count(bool hasIt)
+        {
+            hasAll &= hasIt;
+            if (--open == 0)
+                report(hasAll);
+        }
+    }
+
     /// <summary>Answers a member that saves or seeks a cursor.</summary>
     public void OnRequest(LogPeer from, LogMessage request)
     {
@@ -155,7 +179,8 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
         return to.CursorsInFlight == 0;
     }
 
-    private bool Shares(CursorName name, LogPeer peer) => peer.Node is not null || (name.IsGroup && context.IsPrivate);
+    /// <summary>Whether a peer may read and move a cursor.</summary>
+    public bool Shares(CursorName name, LogPeer peer) => peer.Node is not null || (name.IsGroup && context.IsPrivate);
 
     private IEnumerable<LogPeer> KeepersOf(CursorName name) => name.IsGroup ? partners.All.Where(peer => peer.IsLinked) : Members;
 

@@ -33,7 +33,8 @@ internal sealed class CursorLineage
         _head = new Cursor
         {
             Name = search.Name,
-            Since = found?.Since ?? reader.Start.Since.Micros,
+            Generation = found?.Generation ?? 0,
+            Since = found is { IsDeleted: false } ? found.Since : reader.Start.Since.Micros,
             Created = found?.Created ?? reader.Start.CreatedAt.Micros,
             Absorbed = { found?.Absorbed ?? [] },
             MayHaveLostEarlier = found?.MayHaveLostEarlier ?? !search.IsCertain,
@@ -47,7 +48,7 @@ internal sealed class CursorLineage
             return;
 
         foreach (var saved in found.Streams)
-            Restore(TrackOf(saved, found), saved, found.HasStarts);
+            SavedTrack.Restore(TrackOf(saved, found), saved, found.HasStarts);
 
         TakeMarks(found);
     }
@@ -59,6 +60,8 @@ internal sealed class CursorLineage
 
     /// <summary>It is said for as long as the messages of a lost cursor would be kept.</summary>
     public bool MayHaveLostEarlier => _head.MayHaveLostEarlier && _context.Now < new Instant(_head.Created) + _context.Settings.KeepFor;
+
+    public CursorHead Head => new() { Version = _head.Version, Created = _head.Created, Generation = _head.Generation };
 
     /// <summary>Returns the next save, without its streams and gaps.</summary>
     public Cursor NextVersion(bool isRunning)
@@ -72,6 +75,10 @@ internal sealed class CursorLineage
         cursor.MarkUntil = !cursor.Name.IsGroup ? 0 : isRunning ? long.MaxValue : MarkUntil.Micros;
         return cursor;
     }
+
+    /// <summary>Whether a copy stems from an operator's order that this life has not followed yet.</summary>
+    public bool IsSupersededBy(Cursor other) =>
+        other.Generation > _head.Generation && (other.Created != _head.Created || other.Version > _earlierVersion);
 
     /// <summary>Whether a copy says something that this life does not know.</summary>
     public bool IsNews(Cursor other) => other.Created == _head.Created
@@ -87,6 +94,8 @@ internal sealed class CursorLineage
             track.Lease.Use(Math.Max(theirs.Lease, theirs.Read));
 
         TakeMarks(other);
+        var isOverruled = other.Generation < _head.Generation || other.IsDeleted;
+        _head.Generation = Math.Max(_head.Generation, other.Generation);
         if (other.Created == _head.Created)
         {
             _earlierVersion = Math.Min(other.Version, _firstVersion);
@@ -98,7 +107,7 @@ internal sealed class CursorLineage
         _head.Absorbed.Add(absorbed);
 
         // Taking an earlier lineage for a later one would skip messages, so both the clocks and the positions have to say so.
-        if (!_isCreatedHere && other.Created > _head.Created && saved.Any(each => each.Value.Start > each.Key.Start))
+        if (isOverruled || (!_isCreatedHere && other.Created > _head.Created && saved.Any(each => each.Value.Start > each.Key.Start)))
             return false;
 
         _reader.ForgetStart();
@@ -109,20 +118,10 @@ internal sealed class CursorLineage
         return true;
     }
 
-    private static void Restore(Track track, CursorStream saved, bool hasStart)
-    {
-        track.Seek(new Position(saved.Read, saved.Skipped));
-
-        // An earlier version does not say where it began, so it may have skipped everything up to its position.
-        (track.Start, track.AwaitsEnd) = (hasStart ? saved.Start : track.Position.Next - 1, saved.AwaitsEnd);
-        track.Resume = saved.ResumeTo > saved.ResumeAfter ? (saved.ResumeAfter, new Position(saved.ResumeTo, Skipped: 0)) : null;
-        track.Lease.Use(saved.Lease);
-    }
-
     private void GoBack(Track track, CursorStream earlier)
     {
         var position = new Position(earlier.Read, earlier.Skipped);
-        var isUntouched = track is { Position.Read: 0, Resume: null } && track.Position.Skipped == track.Start;
+        var isUntouched = track is { Position.Read: 0, Done.IsEmpty: true } && track.Position.Skipped == track.Start;
         track.AwaitsEnd |= earlier.AwaitsEnd;
         if (!isUntouched && position.Next > track.Start)
         {
@@ -132,7 +131,7 @@ internal sealed class CursorLineage
 
         // The earlier lineage may have come further than its copy says, so the replay is marked.
         track.Lease.Use(track.Start);
-        track.Resume ??= isUntouched ? null : (track.Start, track.Position);
+        track.Done.Add(track.Start + 1, track.Position.Read);
         track.Start = earlier.Start;
         track.Seek(position);
         _reader.Follow(track.Stream);

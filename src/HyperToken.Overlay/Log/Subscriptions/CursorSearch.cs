@@ -45,10 +45,10 @@ internal sealed class CursorSearch(CursorName name)
             _newest[cursor.Created] = cursor;
     }
 
-    /// <summary>Removes and returns the copy with the highest version, or null.</summary>
+    /// <summary>Removes and returns the copy with the highest generation and version, or null.</summary>
     public Cursor? Take()
     {
-        var best = _newest.Values.MaxBy(cursor => cursor.Version);
+        var best = _newest.Values.MaxBy(cursor => (cursor.Generation, cursor.Version));
         _newest.Remove(best?.Created ?? 0);
         return best;
     }

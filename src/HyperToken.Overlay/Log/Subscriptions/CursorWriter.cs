@@ -9,11 +9,17 @@ namespace HyperToken.Overlay.Log;
 internal sealed class CursorWriter(
     LogContext context, CursorKeepers keepers, CursorLineage lineage, LogReader reader, DeliveryWindow window, OpenGaps gaps)
 {
+    /// <summary>Further failures are saved without their cause, because a cursor goes to several nodes twice a second.</summary>
+    private const int MaxCauses = 128;
+
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
     private (Cursor Cursor, LogPeer[] Keepers, Instant At)? _saved;
     private Cursor? _saving;
     private Instant _saveAt;
+
+    /// <inheritdoc cref="SubscriptionKey.IsTransient"/>
+    public bool IsTransient { get; init; }
 
     public bool IsSaving => _saving is not null;
 
@@ -48,15 +54,19 @@ internal sealed class CursorWriter(
 
         _saveAt = context.Now + Interval;
         var cursor = lineage.NextVersion(isRunning: wantsMore);
-        var unconfirmed = window.Unconfirmed.ToLookup(delivery => delivery.Track, delivery => delivery.Before);
+        var unconfirmed = window.All.ToLookup(delivery => delivery.Track);
         foreach (var track in reader.Tracks)
         {
             // A shorter lease holds from now on, and a longer one only when it is saved.
             var lease = track.Lease;
-            lease.Asked = Math.Max(lease.Used, wantsMore ? Forecast(track) : 0);
+            var handedOut = unconfirmed[track].Where(each => each.IsOut || wantsMore).Select(each => each.Message.Sequence);
+            lease.Asked = handedOut.Append(lease.Used).Append(wantsMore ? Forecast(track) : 0).Max();
             lease.Granted = Math.Min(lease.Granted, lease.Asked);
-            cursor.Streams.Add(Describe(track, unconfirmed[track]));
+            cursor.Streams.Add(SavedTrack.Of(track, [.. unconfirmed[track]]));
         }
+
+        foreach (var failure in cursor.Streams.SelectMany(saved => saved.Failures).OrderBy(each => !each.IsParked).Skip(MaxCauses))
+            failure.Cause = "";
 
         cursor.Gaps.Add(gaps.All.Select(gap => gap.ToSaved()));
         LogPeer[] current = [.. keepers.CurrentOf(cursor.Name)];
@@ -65,25 +75,10 @@ internal sealed class CursorWriter(
             return;
 
         _saving = cursor;
-        keepers.Save(cursor, isSaved => OnSaved(cursor, current, isSaved));
-    }
-
-    private static CursorStream Describe(Track track, IEnumerable<Position> unconfirmed)
-    {
-        var (read, skipped) = unconfirmed.Append(track.Position).MinBy(position => position.Next);
-        var (from, to) = track.Resume ?? default;
-        return new CursorStream
-        {
-            Stream = track.Stream.Id.ToBytes(),
-            Read = read,
-            Skipped = skipped,
-            Lease = track.Lease.Asked,
-            IsSigned = track.Stream.IsSigned == true,
-            Start = track.Start,
-            ResumeAfter = from,
-            ResumeTo = unconfirmed.Where(position => position.Next > from).Append(to).Min(position => position.Next) - 1,
-            AwaitsEnd = track.AwaitsEnd,
-        };
+        if (IsTransient)
+            OnSaved(cursor, current, isSaved: true);
+        else
+            keepers.Save(cursor, isSaved => OnSaved(cursor, current, isSaved));
     }
 
     private static bool SaysTheSame(Cursor one, Cursor other) =>
@@ -92,12 +87,12 @@ internal sealed class CursorWriter(
 
     /// <summary>Keepers hold a backlog only for a cursor that they have got lately.</summary>
     private bool IsReminderDue(Instant savedAt, bool wantsMore) =>
-        wantsMore && context.Now - savedAt > context.Peer.Broadcast.Repair.Window / 4 && (reader.IsBehind || window.Unconfirmed.Any());
+        wantsMore && context.Now - savedAt > context.Peer.Broadcast.Repair.Window / 4 && (reader.IsBehind || window.All.Any());
 
     /// <summary>Returns how far the subscription may come in one or two seconds, at its own pace and at the publisher's.</summary>
     private ulong Forecast(Track track)
     {
-        var byReader = track.Next - 1 + Math.Max(track.Lease.Progress.At(context.Now), (ulong)context.Settings.MaxUnconfirmed);
+        var byReader = track.Next - 1 + Math.Max(track.Lease.Progress.At(context.Now), (ulong)context.Settings.SubscriberWindow);
         var byPublisher = track.Stream.Last + track.Stream.Arrivals.At(context.Now);
         return Math.Min(Math.Min(byReader, byPublisher), long.MaxValue);
     }
@@ -121,7 +116,7 @@ internal sealed class CursorWriter(
 /// <summary>How far a subscription may deliver in one stream.</summary>
 internal sealed class Lease
 {
-    /// <summary>The last message that this life or an earlier one may have delivered.</summary>
+    /// <summary>The last message that a subscriber may have seen, apart from those that are out at the moment.</summary>
     public ulong Used { get; private set; }
 
     public ulong Granted { get; set; }

@@ -1,78 +1,142 @@
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Handlers;
+using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Overlay.Log;
 
-/// <summary>The deliveries of a subscription from its oldest unconfirmed one on.</summary>
+/// <summary>The messages that a subscription has read and that nobody has confirmed: the open ones, and the parked ones.</summary>
 internal sealed class DeliveryWindow(LogContext context)
 {
+    /// <summary>The most open messages, unless the user has set a limit.</summary>
+    public const int MaxOpen = 2048;
+
+    public const int MaxParked = 1000;
     private const int MaxBytes = 16 << 20;
+    private const int MaxParkedBytes = 64 << 20;
 
-    private readonly Queue<Delivery> _deliveries = [];
-    private readonly Dictionary<long, Delivery> _unconfirmed = [];
-    private long _bytes;
-    private Instant _movedAt;
-    private int _timeouts;
+    private readonly LinkedList<Delivery> _open = [];
+    private readonly LinkedList<Delivery> _parked = [];
+    private readonly Dictionary<long, LinkedListNode<Delivery>> _byNumber = [];
+    private (long Open, long Parked) _bytes;
 
-    public bool HasRoom => _deliveries.Count < context.Settings.MaxUnconfirmed && _bytes < MaxBytes;
+    /// <summary>The number of open messages that the subscriber wants. Those that have failed do not count, so they hold up no others.</summary>
+    public int Size { get; set; }
 
-    public IEnumerable<Delivery> Unconfirmed => _deliveries.Where(delivery => _unconfirmed.ContainsKey(delivery.Number));
+    /// <summary>A limit that the user has set counts from the oldest open message on, so 1 gives a strict order.</summary>
+    public bool HasRoom => _bytes.Open < MaxBytes && !IsFullOfParked && (context.Settings.MaxUnconfirmed is { } limit
+        ? Added - Removed < limit
+        : _open.Count - FailingCount < Size && _open.Count < MaxOpen);
 
-    /// <summary>The number of all deliveries so far.</summary>
-    public long Added => Removed + _deliveries.Count;
+    public bool IsFullOfParked => _parked.Count >= MaxParked || _bytes.Parked >= MaxParkedBytes;
 
-    /// <summary>The number of deliveries before the oldest unconfirmed one.</summary>
-    public long Removed { get; private set; }
+    /// <summary>In the order in which they were opened.</summary>
+    public IReadOnlyCollection<Delivery> Open => _open;
 
-    public Delivery Add(EnvelopeBody message, Instant at, Track track)
-    {
-        if (_deliveries.Count == 0)
-            RestartTimeout();
+    public IReadOnlyCollection<Delivery> Parked => _parked;
 
-        var delivery = new Delivery(context.NextDelivery(), message, at, track, track.Position);
-        _deliveries.Enqueue(delivery);
-        _unconfirmed.Add(delivery.Number, delivery);
-        _bytes += message.Payload.Length;
-        return delivery;
-    }
+    public IEnumerable<Delivery> All => _parked.Concat(_open);
+
+    /// <summary>The number of open messages that have failed at least once.</summary>
+    public int FailingCount { get; private set; }
+
+    /// <summary>The number of all messages that were opened so far.</summary>
+    public long Added { get; private set; }
+
+    /// <summary>The number of those before the oldest open one.</summary>
+    public long Removed => _open.First?.Value.Index ?? Added;
+
+    public void Add(Delivery delivery) => Link(_byNumber[delivery.Number] = new LinkedListNode<Delivery>(delivery));
 
     /// <summary>Returns a delivery, or null if it is confirmed or belongs to an earlier run of the subscription.</summary>
-    public Delivery? Find(long number) => _unconfirmed.GetValueOrDefault(number);
+    public Delivery? Find(long number) => _byNumber.GetValueOrDefault(number)?.Value;
 
-    public void Confirm(Delivery delivery)
+    public void Remove(Delivery delivery)
     {
-        _unconfirmed.Remove(delivery.Number);
-        while (_deliveries.TryPeek(out var oldest) && !_unconfirmed.ContainsKey(oldest.Number))
-        {
-            _bytes -= _deliveries.Dequeue().Message.Payload.Length;
-            Removed++;
-            RestartTimeout();
-        }
+        if (_byNumber.Remove(delivery.Number, out var node))
+            Unlink(node);
     }
 
-    public void RestartTimeout() => (_movedAt, _timeouts) = (context.Now, 0);
-
-    /// <summary>
-    /// Returns true when the oldest delivery has waited too long. The time doubles after that, so that repetitions do not fill the mailbox
-    /// of a subscriber that is stuck.
-    /// </summary>
-    public bool TakeTimeout()
+    /// <summary>Notes a failure. That may park a message, or open a parked one again.</summary>
+    public void SetFailure(Delivery delivery, Failure failure)
     {
-        if (_deliveries.Count == 0 || !context.HasCome(_movedAt + (context.Settings.ConfirmTimeout * (1L << _timeouts))))
-            return false;
+        var node = _byNumber[delivery.Number];
+        if (delivery.IsParked == failure.IsParked)
+        {
+            FailingCount += delivery.Failure is null ? 1 : 0;
+            delivery.Failure = failure;
+            return;
+        }
 
-        (_movedAt, _timeouts) = (context.Now, _timeouts + 1);
-        return true;
+        Unlink(node);
+        delivery.Failure = failure;
+        Link(node);
+    }
+
+    private void Link(LinkedListNode<Delivery> node)
+    {
+        (node.Value.IsParked ? _parked : _open).AddLast(node);
+        node.Value.Index = node.Value.IsParked ? 0 : Added++;
+        Count(node.Value, 1);
+    }
+
+    private void Unlink(LinkedListNode<Delivery> node)
+    {
+        node.List!.Remove(node);
+        Count(node.Value, -1);
+    }
+
+    private void Count(Delivery delivery, int step)
+    {
+        (delivery.IsParked ? ref _bytes.Parked : ref _bytes.Open) += step * delivery.Message.Payload.Length;
+        FailingCount += delivery.Failure is { IsParked: false } ? step : 0;
     }
 }
 
 /// <summary>A message that a subscriber has to confirm.</summary>
-/// <param name="Number">Names it among all deliveries of this log.</param>
-/// <param name="Message">The message.</param>
-/// <param name="At">The time of its arrival.</param>
-/// <param name="Track">Its stream.</param>
-/// <param name="Before">The position of that track before the message.</param>
-internal sealed record Delivery(long Number, EnvelopeBody Message, Instant At, Track Track, Position Before)
+/// <param name="number">Names it among all deliveries of this log.</param>
+/// <param name="message">The message.</param>
+/// <param name="at">The time of its arrival.</param>
+/// <param name="track">Its stream, which stands right before it.</param>
+internal sealed class Delivery(long number, EnvelopeBody message, Instant at, Track track)
 {
-    /// <summary>Whether a stopping subscriber has given it back unhandled.</summary>
-    public bool IsReturned { get; set; }
+    public long Number => number;
+
+    public EnvelopeBody Message => message;
+
+    public Instant At => at;
+
+    public Track Track => track;
+
+    /// <summary>The position of its track before the message.</summary>
+    public Position Before { get; } = track.Position;
+
+    public ObjectStamp Stamp => ObjectStamp.Of(message, at);
+
+    public long Index { get; set; }
+
+    /// <summary>Whether a subscriber may have handled it.</summary>
+    public bool IsMarked { get; set; }
+
+    /// <summary>Whether a subscriber or a dispatcher has it at the moment.</summary>
+    public bool IsOut { get; set; }
+
+    public int Offers { get; set; }
+
+    /// <summary>Only its window changes it.</summary>
+    public Failure? Failure { get; set; }
+
+    public bool IsParked => Failure?.IsParked == true;
+}
+
+/// <summary>The failed attempts at one message. A cursor keeps them, so a restart neither forgets them nor cuts a pause short.</summary>
+/// <param name="Id">See <see cref="ObjectStamp"/>.</param>
+/// <param name="Attempts">Their number.</param>
+/// <param name="Cause">The reason of the last one.</param>
+/// <param name="At">The time of the last one.</param>
+/// <param name="Pause">The time before the next one.</param>
+/// <param name="IsParked">Whether there is no next one.</param>
+internal sealed record Failure(ulong Id, int Attempts, string Cause, Instant At, TimeSpan Pause, bool IsParked)
+{
+    /// <summary>It is never more than the whole pause, whatever a clock has done.</summary>
+    public TimeSpan PauseLeftAt(Instant now) => TimeSpan.FromTicks(Math.Clamp((Pause - (now - Instant.Min(At, now))).Ticks, 0, Outcome.MaxPause.Ticks));
 }

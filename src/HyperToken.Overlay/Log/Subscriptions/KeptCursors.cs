@@ -14,8 +14,12 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
     private readonly Dictionary<CursorName, KeptCopy> _copies = [];
     private long _bytes;
     private bool _hasDropped;
+    private KeptCopy[]? _stored;
 
     public IReadOnlyCollection<KeptCopy> All => _copies.Values;
+
+    /// <summary>Those in memory, and those in the file that nobody has asked for since the start.</summary>
+    public IEnumerable<KeptCopy> Known => All.Concat((_stored ??= ReadStored())?.Where(copy => !_copies.ContainsKey(copy.Cursor.Name)) ?? []);
 
     /// <summary>Whether this node still has every cursor that it was sent within the time for which messages are kept.</summary>
     public bool RemembersAll => !_hasDropped && context.Now - context.StartedAt >= context.Settings.KeepFor;
@@ -82,7 +86,20 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
         bytes is not null && ProtobufReader.TryParse(Cursor.Parser, bytes) is { } cursor && LogFrame.IsValid(cursor) ? cursor : null;
 
     private static bool Replaces(Cursor cursor, Cursor kept) =>
-        cursor.HasStarts && cursor.Created != kept.Created ? cursor.Absorbed.Contains(kept.Created) : cursor.Version >= kept.Version;
+        cursor.HasStarts && cursor.Created != kept.Created
+            ? cursor.Absorbed.Contains(kept.Created) || cursor.Generation > kept.Generation
+            : cursor.Version >= kept.Version;
+
+    private KeptCopy[]? ReadStored() => file?.ReadAllCursors()?.Select(CopyOf).OfType<KeptCopy>().ToArray();
+
+    private KeptCopy? CopyOf((MemberCursorKey Key, byte[] Bytes) stored)
+    {
+        if (Parse(stored.Bytes) is not { } cursor)
+            return null;
+
+        cursor.Name.Node = stored.Key.Node.Length > 0 || cursor.Name.IsGroup ? stored.Key.Node : context.Settings.NodeName;
+        return new KeptCopy(cursor, stored.Bytes.Length, From: null, context.StartedAt);
+    }
 
     private bool TryLoad(CursorName name)
     {
@@ -135,7 +152,8 @@ internal sealed record KeptCopy(Cursor Cursor, int Bytes, PeerId? From, Instant 
 
 internal static class CursorNames
 {
+    public static SubscriptionKey ToKey(this CursorName name) => new(name.Topic, name.Name) { IsGroup = name.IsGroup };
+
     public static string Describe(this CursorName name) =>
-        name.IsGroup ? $"{new SubscriptionKey(name.Topic, name.Name) { IsGroup = true }}"
-        : $"subscription {new SubscriptionKey(name.Topic, name.Name)}{(name.Node.Length == 0 ? "" : $" on {name.Node}")}";
+        name.IsGroup ? $"{name.ToKey()}" : $"subscription {name.ToKey()}{(name.Node.Length == 0 ? "" : $" on {name.Node}")}";
 }

@@ -7,16 +7,18 @@ using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Overlay.Log;
 
-/// <summary>Chooses the broadcasts of a named subscription: those of its topic, or without a topic those for the application.</summary>
+/// <summary>Chooses the broadcasts of a named subscription: those of its topic or pattern, or without one those for the application.</summary>
 internal sealed class MessageFilter(string topic)
 {
     private readonly byte[] _topic = Encoding.UTF8.GetBytes(topic);
+    private readonly string? _pattern = LoggedTopic.PatternOf(topic);
 
     /// <summary>Relays, topics, status and claims have messages of their own, which would mean nothing to the application.</summary>
     public static bool IsForApplication(string type, string? clientId) =>
         type is not (TopicMessage.MessageType or StatusQuestion.MessageType or ClaimConflict.MessageType)
         && (type != RelayComponent.MessageType || clientId is not null);
 
-    public bool Wants(EnvelopeBody message) =>
-        _topic.Length == 0 ? IsForApplication(message.Type, message.ClientId) : TopicMessage.IsOf(_topic, message);
+    public bool Wants(EnvelopeBody message) => _topic.Length == 0 ? IsForApplication(message.Type, message.ClientId)
+        : TopicMessage.TopicOf(message) is { IsEmpty: false } name
+            && (name.SequenceEqual(_topic) || (_pattern is not null && TopicPattern.Matches(_pattern, Encoding.UTF8.GetString(name))));
 }

@@ -31,19 +31,27 @@ internal sealed class NamedSubscription
     private bool _isAnnounced;
     private bool _isDrained;
     private bool _hasMore;
+    private bool _hadCursor;
 
     public NamedSubscription(
         LogContext context, SubscriptionKey key, ReaderStart start, StreamCatalog catalog, CursorKeepers keepers, LogReaders readers)
     {
         (_context, Key, _start, _catalog, _keepers, _readers) = (context, key, start, catalog, keepers, readers);
         var node = key.IsGroup ? "" : context.Settings.NodeName;
-        _search = keepers.BeginSearch(new CursorName { Node = node, Topic = key.Topic, Name = key.Name, IsGroup = key.IsGroup });
+        var name = new CursorName { Node = node, Topic = key.Topic, Name = key.Name, IsGroup = key.IsGroup };
+        _search = keepers.BeginSearch(name);
         _window = new DeliveryWindow(context);
         _subscriber = new SubscriberChannel(context, key, _window);
         _filter = new MessageFilter(key.Topic);
     }
 
     public SubscriptionKey Key { get; }
+
+    public CursorName Name => _search.Name;
+
+    public CursorHead Head => _running?.Lineage.Head ?? new CursorHead();
+
+    public DeliveryWindow Window => _window;
 
     public SubscriberChannel Subscriber => _subscriber;
 
@@ -71,6 +79,8 @@ internal sealed class NamedSubscription
         _subscriber.Tell(new SubscriptionStopping());
     }
 
+    public void SaveSoon() => _running?.Writer.Hurry();
+
     /// <summary>Saves the cursor at once, because the log is about to close.</summary>
     public void SaveLast()
     {
@@ -93,13 +103,15 @@ internal sealed class NamedSubscription
         if (_running is null || _running.Writer.NextDeadline <= _context.Now)
             _keepers.Ask(_search);
         if (_running is null && _keepers.MayBegin(_search))
-            _running = Begin();
+            _running = Begin(_search.Take());
 
-        while (_running is not null && _search.HasFound)
-            Absorb(_running, _search.Take()!);
+        while (_running is not null && _search.HasFound && !HasEnded)
+            OnOtherCopy(_running, _search.Take()!);
 
         _subscriber.ForgetHeardGaps(isEnding: IsStopping);
-        if (IsStopping)
+        if (HasEnded || (Key.IsTransient && !IsDelivering))
+            HasEnded = true;
+        else if (IsStopping)
             HasEnded = TryEnd(_running?.Writer);
         else if (_running is not null)
             Run(_running);
@@ -107,42 +119,72 @@ internal sealed class NamedSubscription
 
     public SubscriptionReport Report()
     {
-        var confirmed = _window.Unconfirmed.ToLookup(delivery => delivery.Track, delivery => delivery.Before.Next);
+        var confirmed = _window.Open.Where(delivery => delivery.Failure is null).ToLookup(delivery => delivery.Track, delivery => delivery.Before.Next);
         var tracks = _running?.Reader.Tracks ?? [];
         var behind = tracks.Sum(track => Math.Max(0, (double)track.Stream.Last + 1 - confirmed[track].Append(track.Next).Min()));
         var oldest = tracks.Where(track => track.IsBehind)
             .Select(track => Instant.Max(track.NextAt, Instant.Max(track.Stream.FirstAt, _running!.Reader.Start.Since)))
-            .Concat(_window.Unconfirmed.Select(delivery => delivery.At))
+            .Concat(_window.Open.Select(delivery => delivery.At))
             .Append(_running is null ? _start.CreatedAt : _context.Now)
             .Min();
         var state = !_subscriber.IsAttached ? SubscriptionState.NoSubscriber
             : _running is null ? SubscriptionState.Starting
             : _running.Writer.HasFailed ? SubscriptionState.CursorNotSaved
             : SubscriptionState.Running;
-        var name = Key.IsGroup ? $"{Key.Name} (group)" : Key.Name;
         return new SubscriptionReport(
-            Key.Topic, name, state, (long)behind, _context.Now - oldest, _window.Unconfirmed.Count(), _subscriber.GapCount)
+            Key.ShownTopic, Key.ShownName, state, (long)behind + _window.FailingCount, _context.Now - oldest, _window.Open.Count, _subscriber.GapCount)
         {
-            MayHaveLostCursor = _running?.Lineage.MayHaveLostEarlier == true,
+            MayHaveLostCursor = _running?.Lineage.MayHaveLostEarlier == true && !Key.IsTransient,
+            Failing = _window.FailingCount,
+            Parked = _window.Parked.Count,
+            Failures = _subscriber.FailureCount,
+            IsStalled = _subscriber.IsStalled,
+            OldestFailure = _window.Open.Concat(_window.Parked).FirstOrDefault(delivery => delivery.Failure is not null)?.Failure,
         };
     }
 
     /// <summary>
-    /// Only a new subscription has a start in time. With a cursor, positions alone decide, so no clock can skip a message.
+    /// Only a new or a rewound subscription has a start in time. Otherwise positions alone decide, so no clock can skip a message.
     /// </summary>
-    private Running Begin()
+    private Running Begin(Cursor? found)
     {
-        var found = _search.Take();
-        var isIncomplete = found is null ? _search.IsDamaged : MayHaveForgotten(found);
-        var reader = _readers.Open(found is null ? _start : default, _subscriber.OnGap);
+        var (origin, start) = found switch
+        {
+            null => (_search.IsCertain ? SubscriptionOrigin.New : SubscriptionOrigin.NewOrLost, _start),
+            { IsDeleted: true } => (SubscriptionOrigin.New, _start),
+            { IsRewound: true } => (SubscriptionOrigin.Rewound, new ReaderStart(Instant.Min(new Instant(found.Since), _context.Now), _context.Now)),
+            _ => (SubscriptionOrigin.Cursor, default(ReaderStart)),
+        };
+        var isIncomplete = found is null ? _search.IsDamaged : origin == SubscriptionOrigin.Cursor && MayHaveForgotten(found);
+        var reader = _readers.Open(start, _subscriber.OnGap);
         var lineage = new CursorLineage(_context, _catalog, reader, _search, found);
-        var origin = found is not null
-            ? SubscriptionOrigin.Cursor
-            : _search.IsCertain ? SubscriptionOrigin.New : SubscriptionOrigin.NewOrLost;
-        _placeBy = found is null && !IsStopping ? _context.Now + LogRequests.Timeout : Instant.Zero;
-        _context.Signal(new CursorSought(Key, origin));
+        _placeBy = origin != SubscriptionOrigin.Cursor && !IsStopping ? _context.Now + LogRequests.Timeout : Instant.Zero;
+        _hadCursor = found is { IsDeleted: false };
+        if (!Key.IsTransient)
+            _context.Signal(new CursorSought(Key, origin));
+
         ReportGapsOf(found, isIncomplete);
-        return new Running(reader, lineage, new CursorWriter(_context, _keepers, lineage, reader, _window, _subscriber.Gaps));
+        var writer = new CursorWriter(_context, _keepers, lineage, reader, _window, _subscriber.Gaps) { IsTransient = Key.IsTransient };
+        return new Running(reader, lineage, writer);
+    }
+
+    /// <summary>A deletion is void if there is a subscriber: it came too late, or is of an earlier subscription of this name.</summary>
+    private void OnOtherCopy(Running running, Cursor other)
+    {
+        if (!running.Lineage.IsSupersededBy(other) || (other.IsDeleted && _subscriber.IsAttached))
+        {
+            Absorb(running, other);
+            return;
+        }
+
+        _readers.Close(running.Reader);
+        foreach (var delivery in _window.All.ToArray())
+            _subscriber.Skip(delivery);
+
+        // The copy knows nothing of the messages that this life has delivered.
+        var marked = other.Clone();
+        marked.MarkUntil = long.MaxValue;
+        (_running, HasEnded) = other.IsDeleted ? (null, true) : (Begin(marked), false);
     }
 
     private void Absorb(Running running, Cursor other)
@@ -187,16 +229,23 @@ internal sealed class NamedSubscription
         writer.Advance(wantsMore: IsDelivering);
 
         // A node without file and members has saved its cursor already, and may have a longer lease now.
-        _hasMore |= writer.IsSaved && IsDelivering && (reader.IsBehind || !_isAnnounced);
+        _hasMore |= writer.IsSaved && IsDelivering && (reader.IsBehind || !_isAnnounced || _subscriber.HasMoreToOffer);
     }
 
     private void Deliver(Running running)
     {
         if (!_isAnnounced)
-            _subscriber.Tell(new SubscriptionBegun());
+            _subscriber.Tell(new SubscriptionBegun { HadCursor = _hadCursor });
 
         _isAnnounced = true;
-        _subscriber.RedeliverIfLate();
+        if (!_subscriber.TryOfferAgain())
+        {
+            if (_subscriber.HasMoreToOffer)
+                running.Writer.Hurry();
+
+            return;
+        }
+
         for (var budget = LogComponent.EntriesPerTurn; _window.HasRoom && running.Reader.Peek() is var (track, entry); budget--)
         {
             _hasMore |= budget == 0;
@@ -228,14 +277,14 @@ internal sealed class NamedSubscription
                 if (message.Sequence > lease.Granted || !_window.HasRoom)
                     return false;
 
-                _subscriber.Deliver(message, at, track, mayBeRepeated: message.Sequence <= lease.Used || at < running.Lineage.MarkUntil);
-                lease.Use(message.Sequence);
+                var isMarked = message.Sequence <= lease.Used || at < running.Lineage.MarkUntil;
+                _subscriber.Deliver(new Delivery(_context.NextDelivery(), message, at, track) { IsMarked = isMarked });
                 track.AwaitsEnd = true;
             }
 
             track.MarkRead(message.Sequence);
             lease.Progress.Add(1, _context.Now);
-            if (track.TryResume())
+            if (track.PassDone())
                 break;
         }
 
@@ -262,14 +311,11 @@ internal sealed class NamedSubscription
 
     private bool TryEnd(CursorWriter? writer)
     {
-        var open = _subscriber.IsAttached ? _window.Unconfirmed.Count(delivery => !delivery.IsReturned) : 0;
+        var open = _subscriber.IsAttached ? _window.Open.Count(delivery => delivery.IsOut) : 0;
         var isDrained = open == 0 || _context.HasCome(_stoppedAt + DrainLimit);
         if (isDrained && !_isDrained && open > 0)
         {
-            _context.Warn(
-                $"stop {Key}",
-                $"Subscription {Key} stops with {open} unconfirmed messages, which will come again. " +
-                "Lower hypertoken.log.max-unconfirmed for slow subscribers.");
+            _context.Warn($"stop {Key}", $"Subscription {Key} stops with {open} unconfirmed messages, which will come again, marked.");
         }
 
         if (isDrained && !_isDrained)

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
@@ -12,6 +13,9 @@ namespace HyperToken.Overlay.Log;
 internal sealed record LogGap(PeerId? Publisher, ulong First, ulong Last, bool IsUnreadable = false)
 {
     public static readonly LogGap Unknown = new(Publisher: null, First: 0, Last: 0);
+
+    /// <summary>The message that cannot be read, if it is at hand.</summary>
+    public EnvelopeBody? Message { get; init; }
 
     /// <summary>The number of messages, or null if it is unknown.</summary>
     public long? Count => Last == 0 ? null : (long)(Last - Math.Max(First, 1) + 1);

@@ -1,40 +1,55 @@
-using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Handlers;
+using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// Sends one subscription's messages and gaps to its present subscriber, and sends them again until they are confirmed or heard.
+/// Offers one subscription's messages and gaps to its present subscriber, and notes what becomes of them. The next subscriber gets those
+/// that the one before has given back.
 /// </summary>
 internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key, DeliveryWindow window)
 {
+    /// <summary>A subscription is stalled when messages wait behind a failed one, and none was confirmed for this long.</summary>
+    private static readonly TimeSpan StalledAfter = TimeSpan.FromSeconds(5);
+
+    private readonly Queue<Delivery> _toOffer = [];
     private StartSubscription? _subscriber;
+    private bool _awaitsReturns;
+    private Instant _movedAt;
 
     public OpenGaps Gaps { get; } = new(context, window);
 
     /// <summary>The number of gaps since the start.</summary>
     public long GapCount { get; private set; }
 
+    /// <summary>The number of failed attempts since the start.</summary>
+    public long FailureCount { get; private set; }
+
     public bool IsAttached => _subscriber is not null;
+
+    /// <summary>Whether messages that have come back wait for a longer lease.</summary>
+    public bool HasMoreToOffer => _toOffer.Count > 0;
+
+    public bool IsStalled => window.IsFullOfParked
+        || (window.FailingCount > 0 && (window.Open.Count > window.FailingCount || !window.HasRoom) && context.Now - _movedAt >= StalledAfter);
 
     public bool Is(HostRef subscriber) => _subscriber?.Subscriber == subscriber;
 
     public void Attach(StartSubscription subscriber)
     {
         Detach();
-        _subscriber = subscriber;
-        window.RestartTimeout();
+        (_subscriber, window.Size, _awaitsReturns, _movedAt) = (subscriber, subscriber.Window, true, context.Now);
         Gaps.Reset();
         foreach (var gap in Gaps.All)
-            Report(gap);
-
-        Redeliver();
+            Tell(new GapFound(gap));
     }
 
     public void Detach()
     {
         Tell(new SubscriptionEnded());
         _subscriber = null;
+        _toOffer.Clear();
     }
 
     public void Tell(SubscriberSignal signal)
@@ -43,44 +58,89 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
             context.Signal(signal.For(key, _subscriber.Subscriber));
     }
 
-    public void Deliver(EnvelopeBody message, Instant at, Track track, bool mayBeRepeated) =>
-        Tell(new MessageDelivered(window.Add(message, at, track).Number, message, mayBeRepeated));
-
-    public void RedeliverIfLate()
+    /// <summary>Offers a message that was just read, unless it was parked in an earlier life.</summary>
+    public void Deliver(Delivery delivery)
     {
-        if (_subscriber is not { MayLoseMessages: true } || !window.TakeTimeout())
-            return;
+        var (track, number) = (delivery.Track, delivery.Message.Sequence);
+        track.Aside.Remove(number, number);
+        if (track.Failures.Remove(number, out var failure))
+            (delivery.Failure, delivery.IsMarked) = (failure, true);
 
-        context.Warn(
-            $"{key}", $"Subscription {key} has not confirmed a message in time, and gets it again. Does the subscriber call Confirm()?");
-        Redeliver();
+        window.Add(delivery);
+        if (!delivery.IsParked)
+            Offer(delivery);
     }
 
-    /// <summary>A message that the subscriber cannot read is a gap. It would hold up all later ones otherwise.</summary>
-    public void Settle(long number, DeliveryOutcome outcome)
+    /// <summary>Offers the messages that have come back. Returns false while one of them is not out yet: no later one may overtake it.</summary>
+    public bool TryOfferAgain()
     {
-        if (window.Find(number) is not { Message: var message } delivery)
-            return;
+        if (_awaitsReturns && window.Open.Any(delivery => delivery.IsOut))
+            return false;
 
-        if (outcome == DeliveryOutcome.Unreadable)
+        foreach (var delivery in _awaitsReturns ? window.Open : [])
+            _toOffer.Enqueue(delivery);
+
+        // The lease for them was given back while there was no subscriber.
+        for (_awaitsReturns = false; _toOffer.TryPeek(out var next) && next.Message.Sequence <= next.Track.Lease.Granted; _toOffer.Dequeue())
         {
-            var gap = new LogGap(message.Origin, message.Sequence, message.Sequence, IsUnreadable: true);
-            GapCount++;
-            Gaps.Add(gap);
-            Gaps.OnTold(gap);
+            if (window.Find(next.Number) is { IsOut: false, IsParked: false })
+                Offer(next);
         }
 
-        if (outcome == DeliveryOutcome.Returned)
-            delivery.IsReturned = true;
-        else
-            window.Confirm(delivery);
+        return _toOffer.Count == 0;
+    }
+
+    public void Settle(long number, Outcome outcome)
+    {
+        if (window.Find(number) is not { } delivery)
+            return;
+
+        delivery.IsOut &= outcome.Kind == OutcomeKind.Failed;
+        if (outcome.Kind == OutcomeKind.Returned)
+            return;
+
+        delivery.IsMarked = true;
+        delivery.Track.Lease.Use(delivery.Message.Sequence);
+        switch (outcome.Kind)
+        {
+            case OutcomeKind.Confirmed:
+                // A late confirmation may come from an earlier subscriber, while the present one has the message too.
+                Remove(delivery, isWithdrawn: delivery.Offers > 1);
+                break;
+            case OutcomeKind.Failed or OutcomeKind.Parked:
+                OnFailed(delivery, outcome);
+                break;
+            case OutcomeKind.Unreadable:
+                OnUnreadable(delivery);
+                break;
+        }
+    }
+
+    /// <summary>Passes over a message as if it were confirmed.</summary>
+    public void Skip(Delivery delivery)
+    {
+        delivery.Track.Lease.Use(delivery.Message.Sequence);
+        Remove(delivery, isWithdrawn: true);
+    }
+
+    /// <summary>Gives a parked message new attempts, or ends the pause of one that has failed.</summary>
+    public void Retry(Delivery delivery)
+    {
+        if (delivery.Failure is not { } failure)
+            return;
+
+        window.SetFailure(delivery, failure with { Attempts = failure.IsParked ? 0 : failure.Attempts, Pause = TimeSpan.Zero, IsParked = false });
+        if (delivery.IsOut)
+            Tell(new DeliveryHurried(delivery.Number));
+        else if (IsAttached)
+            _toOffer.Enqueue(delivery);
     }
 
     public void OnGap(LogGap gap)
     {
         GapCount++;
         Gaps.Add(gap);
-        Report(gap);
+        Tell(new GapFound(gap));
         if (!gap.IsUnreadable)
             context.Warn($"gap {key}", $"Subscription {key} {Describe(gap)}. A file keeps them longer: see hypertoken.log.");
     }
@@ -101,20 +161,61 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         _ => $"has missed broadcasts {gap.First} to {gap.Last} of {gap.Publisher?.ShortId ?? "a publisher"}, which no peer keeps any more",
     };
 
-    private void Redeliver()
+    private void Offer(Delivery delivery)
     {
-        foreach (var delivery in window.Unconfirmed)
+        (delivery.IsOut, delivery.Offers) = (true, delivery.Offers + 1);
+        Tell(new MessageDelivered(delivery.Number, delivery.Message, delivery.IsMarked)
         {
-            delivery.IsReturned = false;
-            Tell(new MessageDelivered(delivery.Number, delivery.Message, MayBeRepeated: true));
-        }
+            At = delivery.At,
+            Failures = delivery.Failure?.Attempts ?? 0,
+            Pause = delivery.Failure?.PauseLeftAt(context.Now) ?? TimeSpan.Zero,
+        });
     }
 
-    /// <summary>A group's dispatcher may have no member to tell, so it says when it has told one.</summary>
-    private void Report(LogGap gap)
+    private void Remove(Delivery delivery, bool isWithdrawn)
     {
-        Tell(new GapFound(gap));
-        if (IsAttached && !key.IsGroup)
+        window.Remove(delivery);
+        _movedAt = context.Now;
+        if (isWithdrawn)
+            Tell(new DeliveryWithdrawn(delivery.Number));
+    }
+
+    private void OnFailed(Delivery delivery, Outcome outcome)
+    {
+        var (stamp, attempts) = (delivery.Stamp, (delivery.Failure?.Attempts ?? 0) + 1);
+        _movedAt = window.FailingCount == 0 ? context.Now : _movedAt;
+        window.SetFailure(delivery, new Failure(stamp.Id, attempts, outcome.Cause, context.Now, outcome.Pause, outcome.Kind == OutcomeKind.Parked));
+        FailureCount++;
+        var (kind, news) = window.IsFullOfParked ? ("full", "is parked, and the subscription stops until parked messages are retried or skipped")
+            : delivery.IsParked ? ("parked", "is parked")
+            : IsStalled ? ("stalled", "holds up later ones until it succeeds or is skipped")
+            : ("failed", FormattableString.Invariant($"comes again in {outcome.Pause.TotalSeconds:0.###} s"));
+        context.Warn($"{kind} {key}", $"Message {stamp} of subscription {key} has failed in attempt {attempts}, and {news}. {outcome.Cause}");
+    }
+
+    /// <summary>The subscription goes on, because the message would hold up all later ones. The next process may be able to read it.</summary>
+    private void OnUnreadable(Delivery delivery)
+    {
+        var (message, aside) = (delivery.Message, delivery.Track.Aside);
+        Remove(delivery, isWithdrawn: false);
+        aside.Add(message.Sequence, message.Sequence);
+        if (aside.Ranges.Count > Track.MaxAsideRanges)
+        {
+            aside.Remove(aside.First, aside.Ranges[0].Last);
+            context.Warn($"aside {key}", $"Subscription {key} has too many unreadable messages, and will not offer the oldest again.");
+        }
+
+        // A named subscriber has put the gap in the place of the message itself.
+        var gap = new LogGap(message.Origin, message.Sequence, message.Sequence, IsUnreadable: true) { Message = message };
+        GapCount++;
+        Gaps.Add(gap);
+        if (!key.IsGroup)
+        {
             Gaps.OnTold(gap);
+            return;
+        }
+
+        Tell(new GapFound(gap));
+        context.Warn($"unreadable {key}", $"No member of {key} can read message {delivery.Stamp}. It is a gap, and the next dispatcher tries again.");
     }
 }

@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Handlers;
 using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Log;
@@ -10,8 +11,8 @@ namespace HyperToken.Overlay.Log;
 /// <param name="Ago">How long before that time it begins if it has no cursor.</param>
 internal sealed record StartSubscription(SubscriptionKey Key, HostRef Subscriber, Instant At, TimeSpan Ago) : NodeSignal
 {
-    /// <summary>Whether a message can get lost in the subscriber, as in an actor that crashes. Then unconfirmed ones come again.</summary>
-    public bool MayLoseMessages { get; init; }
+    /// <inheritdoc cref="DeliveryWindow.Size"/>
+    public required int Window { get; init; }
 }
 
 /// <summary>Ends subscriptions in order, and then answers the caller.</summary>
@@ -26,20 +27,9 @@ internal sealed record StopSubscriptions(SubscriptionKey? Key) : NodeRequest
 internal sealed record SubscriberStopped(HostRef Subscriber) : NodeSignal;
 
 /// <summary>Says what has become of a <see cref="MessageDelivered"/>.</summary>
-internal sealed record DeliverySettled(SubscriptionKey Key, long Delivery, DeliveryOutcome Outcome) : NodeSignal;
+internal sealed record DeliverySettled(SubscriptionKey Key, long Delivery, Outcome Outcome) : NodeSignal;
 
-internal enum DeliveryOutcome
-{
-    Confirmed,
-
-    /// <summary>A stopping subscriber gives it back unhandled.</summary>
-    Returned,
-
-    /// <summary>This node cannot read it, and has reported a gap in its place.</summary>
-    Unreadable,
-}
-
-/// <summary>A member of a group has been told of a <see cref="GapFound"/>.</summary>
+/// <summary>The subscriber, or a member of the group, has been told of a <see cref="GapFound"/>.</summary>
 internal sealed record GapHeard(SubscriptionKey Key, LogGap Gap) : NodeSignal;
 
 /// <summary>Tells the operator where a subscription or a group begins on this node.</summary>
@@ -57,6 +47,9 @@ internal enum SubscriptionOrigin
 
     /// <summary>It had begun anew, and its earlier cursor has turned up since.</summary>
     LateCursor,
+
+    /// <summary>An operator has moved its cursor to a time.</summary>
+    Rewound,
 }
 
 /// <summary>A signal from a subscription to its subscriber.</summary>
@@ -75,17 +68,37 @@ internal abstract record SubscriberSignal : NodeSignal
 }
 
 /// <summary>The cursor is saved, so the subscription survives a crash from now on.</summary>
-internal sealed record SubscriptionBegun : SubscriberSignal;
+internal sealed record SubscriptionBegun : SubscriberSignal
+{
+    /// <summary>Whether it goes on from an earlier cursor, so that the start in its request does not count.</summary>
+    public bool HadCursor { get; init; }
+}
 
 /// <param name="Delivery">Names the delivery in <see cref="DeliverySettled"/>. A redelivery has the same number.</param>
 /// <param name="Message">The message.</param>
 /// <param name="MayBeRepeated">Whether the subscription may have delivered it before.</param>
-internal sealed record MessageDelivered(long Delivery, EnvelopeBody Message, bool MayBeRepeated) : SubscriberSignal;
+internal sealed record MessageDelivered(long Delivery, EnvelopeBody Message, bool MayBeRepeated) : SubscriberSignal
+{
+    /// <summary>The time of its arrival, since 1970.</summary>
+    public Instant At { get; init; }
+
+    /// <summary>The number of attempts that have failed.</summary>
+    public int Failures { get; init; }
+
+    /// <summary>The time that has to pass before the next attempt.</summary>
+    public TimeSpan Pause { get; init; }
+}
+
+/// <summary>The subscription needs no outcome of a delivery any more.</summary>
+internal sealed record DeliveryWithdrawn(long Delivery) : SubscriberSignal;
+
+/// <summary>An operator wants the next attempt at a failed message now.</summary>
+internal sealed record DeliveryHurried(long Delivery) : SubscriberSignal;
 
 internal sealed record GapFound(LogGap Gap) : SubscriberSignal;
 
 /// <summary>The subscription waits for open confirmations, so the subscriber should begin nothing new.</summary>
 internal sealed record SubscriptionStopping : SubscriberSignal;
 
-/// <summary>Nothing more will come. There is a reason if the subscription could not begin.</summary>
+/// <summary>Nothing more will come, and the subscriber has to give back all that it has. A refusal says why it could not begin.</summary>
 internal sealed record SubscriptionEnded(string? Refusal = null) : SubscriberSignal;

@@ -8,7 +8,8 @@ namespace HyperToken.Overlay.Topics;
 /// runs it, and hands its messages to all members. That node claims the role first, and begins when no other claim is left, so two
 /// nodes never dispatch at once. A silent node keeps its claim until its session ends.
 /// </summary>
-internal sealed class GroupDispatcher(TopicContext context, Registry registry, RegistryExchange exchange, GroupTasks tasks, string topic, string name)
+internal sealed class GroupDispatcher(
+    TopicContext context, IRouterOutput output, Registry registry, RegistryExchange exchange, GroupTasks tasks, SubscriptionKey key)
 {
     /// <summary>The pause after a subscription that the log has refused or ended by itself.</summary>
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(5);
@@ -34,17 +35,26 @@ internal sealed class GroupDispatcher(TopicContext context, Registry registry, R
         Stopped,
     }
 
-    public SubscriptionKey Key { get; } = new(topic, name) { IsGroup = true };
+    public SubscriptionKey Key => key;
+
+    /// <summary>Null while the group's subscription does not run here.</summary>
+    public GroupJobs? Jobs { get; private set; }
+
+    /// <summary>How far in the past the group begins if it has no cursor.</summary>
+    public TimeSpan Ago { private get; set; }
+
+    /// <summary>The member of this node that tells the keys of the messages, or none if the group keeps no order.</summary>
+    public HostRef OrderedBy { private get; set; }
 
     /// <summary>Whether this node has to dispatch, and has not saved the group's cursor yet.</summary>
     public bool IsAboutToBegin => IsOldest && _phase != Phase.Running;
 
-    public bool IsStopping => _phase == Phase.Stopping;
+    private bool IsStopping => _phase == Phase.Stopping;
 
     /// <summary>Whether any input may let it take its next step.</summary>
     public bool IsChanging => _phase is Phase.Claiming or Phase.Stopped || (_phase == Phase.Following && _retryAt > Instant.Zero);
 
-    public IEnumerable<Listener> Members => registry.Like(RegistrationKind.Member, topic, name);
+    public IEnumerable<Listener> Members => registry.Like(RegistrationKind.Member, key.Topic, key.Name);
 
     /// <summary>
     /// The time until which no other node can have taken the group over. That is what a dispatcher cannot know after a pause or across a
@@ -54,7 +64,7 @@ internal sealed class GroupDispatcher(TopicContext context, Registry registry, R
         Members.Select(member => member.Node.Session?.ReachedAt ?? Instant.Never).DefaultIfEmpty(Instant.Never).Min()
         + (context.Self.Member.Length > 0 ? TakeOverAfter : context.Repair.Window);
 
-    private Registration Claim => new(RegistrationKind.Dispatcher, topic, name);
+    private Registration Claim => new(RegistrationKind.Dispatcher, key.Topic, key.Name);
 
     /// <summary>Members of a cluster come first, because they keep each other's cursors.</summary>
     private bool IsOldest => Members.Select(member => member.Node).MinBy(node => (node.Member.Length == 0, node.Life, node.Id.Prefix)) == context.Self;
@@ -65,7 +75,14 @@ internal sealed class GroupDispatcher(TopicContext context, Registry registry, R
         switch (signal)
         {
             case MessageDelivered delivered:
-                tasks.Add(this, delivered);
+                var isOrdered = OrderedBy != HostRef.None;
+                Jobs?.Add(delivered, isOrdered, isOrdered ? output.KeyOf(delivered.Message, OrderedBy) : null);
+                break;
+            case DeliveryWithdrawn withdrawn:
+                Jobs?.Withdraw(withdrawn.Delivery);
+                break;
+            case DeliveryHurried hurried:
+                Jobs?.Hurry(hurried.Delivery);
                 break;
             case SubscriptionBegun:
                 _phase = _phase == Phase.Starting ? Phase.Running : _phase;
@@ -74,6 +91,7 @@ internal sealed class GroupDispatcher(TopicContext context, Registry registry, R
                 if (ended.Refusal is not null)
                     context.Warn($"{Key}", $"This node cannot dispatch {Key}, and tries again: {ended.Refusal}");
 
+                Jobs?.Close();
                 (_phase, _retryAt) = (Phase.Stopped, IsStopping ? Instant.Zero : context.Now + RetryAfter);
                 break;
         }
@@ -88,17 +106,18 @@ internal sealed class GroupDispatcher(TopicContext context, Registry registry, R
                 exchange.Register(Claim, 1);
                 (_phase, _claimSync, _retryAt) = (Phase.Claiming, exchange.Sync(), Instant.Zero);
                 break;
-            case Phase.Stopped when tasks.TryRelease(this):
+            case Phase.Stopped when Jobs?.HasAssignments != true:
             case Phase.Claiming when !IsOldest:
                 exchange.Register(Claim, 0);
-                _phase = Phase.Following;
+                (_phase, Jobs) = (Phase.Following, null);
                 break;
             case Phase.Claiming when IsUncontested():
-                _phase = Phase.Starting;
-                context.Signal(new LogRequest(new StartSubscription(Key, HostRef.None, _joinedAt, Ago: TimeSpan.Zero)));
+                (_phase, Jobs) = (Phase.Starting, new GroupJobs(context, tasks, this));
+                context.Signal(new LogRequest(new StartSubscription(Key, HostRef.None, _joinedAt, Ago) { Window = DeliveryWindow.MaxOpen }));
                 break;
             case Phase.Starting or Phase.Running when !IsOldest:
                 _phase = Phase.Stopping;
+                Jobs!.Stop();
                 context.Signal(new LogRequest(new StopSubscriptions(Key)));
                 break;
         }
@@ -111,5 +130,5 @@ internal sealed class GroupDispatcher(TopicContext context, Registry registry, R
         exchange.IsSynced(_claimSync)
         && context.HasCome(registry.LostDispatcherHeardAt + TakeOverAfter ?? Instant.Zero)
         && Members.All(member => member.Node == context.Self || member.Node.Synced >= _claimSync)
-        && registry.Like(RegistrationKind.Dispatcher, topic, name).All(claim => claim.Node == context.Self);
+        && registry.Like(RegistrationKind.Dispatcher, key.Topic, key.Name).All(claim => claim.Node == context.Self);
 }

@@ -1,4 +1,7 @@
+using HyperToken.Overlay.Handlers;
+using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Topics;
 
@@ -8,6 +11,10 @@ namespace HyperToken.Overlay.Topics;
 internal sealed class GroupMembers(TopicContext context, IRouterOutput output, SessionTable sessions, Registry registry)
 {
     private readonly Dictionary<(TopicNode Dispatcher, ulong Number), OpenTask> _open = [];
+    private readonly Dictionary<Registration, (int Room, TopicNode? Dispatcher)> _rooms = [];
+
+    /// <summary>The results that wait, because their dispatcher would hand the message out again at once.</summary>
+    private readonly PriorityQueue<(OpenTask Task, Outcome Outcome), Instant> _delayed = new();
     private Instant _expireAt;
 
     /// <summary>The messages that members have and have not confirmed, unless their dispatcher has taken them back.</summary>
@@ -21,17 +28,64 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
         ForgetExpired();
         var open = new OpenTask(dispatcher, task.Number, Registration.Of(task.To), context.Now)
         {
+            Failures = Math.Clamp(task.Failures, 0, int.MaxValue / 2),
+            IsOrdered = task.IsOrdered,
             HasLease = task.HasUnmarkedUntil,
             UnmarkedUntil = task.MayBeRepeated ? Instant.Zero : task.HasUnmarkedUntil ? new Instant(task.UnmarkedUntil) : Instant.Never,
         };
         if (message is null || registry.Find(context.Self, open.Member) is null)
         {
-            Report(open, new GroupTaskResult { IsConfirmed = message is null });
+            Report(open, message is null ? Outcome.Confirmed : Outcome.Returned);
             return;
         }
 
         _open[(dispatcher, task.Number)] = open;
-        output.Deliver(message, open);
+        var (room, told) = _rooms.GetValueOrDefault(open.Member, (1, null));
+        _rooms[open.Member] = (room, dispatcher);
+        if (task.AsksRoom || told != dispatcher)
+            OnRoom(open.Member, room);
+
+        output.Deliver(task.Id == 0 ? message : message with { Stamp = new ObjectStamp(task.Id, new Instant(task.PublishedAt)) }, open);
+    }
+
+    /// <summary>Tells the dispatcher that has sent a member's last task how many the member wants.</summary>
+    public void OnRoom(Registration member, int room)
+    {
+        if (!_rooms.TryGetValue(member, out var known))
+            return;
+
+        _rooms[member] = known with { Room = room };
+        if (known.Dispatcher is { HasWorkers: true, IsGone: false } dispatcher)
+            sessions.Send(dispatcher, new SessionItem { Room = new MemberRoom { Member = member.ToMessage(), Room = room } });
+    }
+
+    public void Settle(OpenTask task, Outcome outcome)
+    {
+        if (outcome is { Kind: OutcomeKind.Returned, Cause.Length: > 0 })
+        {
+            context.Warn($"waits {task.Group}", $"A member of {task.Group} waits for {task.Dispatcher.Name}: {outcome.Cause}.");
+            _delayed.Enqueue((task, Outcome.Returned), context.Now + outcome.Pause);
+        }
+        else if (!task.Dispatcher.HasWorkers && outcome.Kind is OutcomeKind.Failed or OutcomeKind.Parked or OutcomeKind.Unreadable)
+        {
+            context.Warn($"failed {task.Group}", $"A message of {task.Group} has failed or is unreadable here, and comes again. Its dispatcher " +
+                $"{task.Dispatcher.Name} runs an earlier version, which neither counts attempts nor parks. {outcome.Cause}");
+            var pause = outcome.Kind == OutcomeKind.Parked ? context.Log.ConfirmTimeout : outcome.Pause;
+            _delayed.Enqueue((task, outcome.Kind == OutcomeKind.Unreadable ? Outcome.Returned : Outcome.Abandoned), context.Now + Worker.MaxWait + pause);
+        }
+        else
+        {
+            Report(task, outcome);
+        }
+    }
+
+    public void Advance()
+    {
+        while (_delayed.TryPeek(out var result, out var at) && context.HasCome(at))
+        {
+            _delayed.Dequeue();
+            Report(result.Task, result.Outcome);
+        }
     }
 
     public void OnRenewal(TopicNode dispatcher, LeaseRenewal renewal)
@@ -50,6 +104,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
             return;
 
         task.UnmarkedUntil = Instant.Zero;
+        output.Withdraw(task);
         sessions.Send(dispatcher, new SessionItem { Result = new GroupTaskResult { Number = number, IsRevoked = true } });
     }
 
@@ -60,19 +115,18 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
             GiveBack(task);
     }
 
-    public void Confirm(OpenTask task) => Report(task, new GroupTaskResult { IsConfirmed = true });
-
     /// <summary>Gives back the messages of a member that has stopped or left.</summary>
     public void OnStopped(Registration member)
     {
+        _rooms.Remove(member);
         foreach (var task in _open.Values.Where(each => each.Member == member))
             GiveBack(task);
     }
 
     private void GiveBack(OpenTask task)
     {
-        task.UnmarkedUntil = Instant.Zero;
-        Report(task, new GroupTaskResult { WasDelivered = true });
+        Report(task, Outcome.Abandoned);
+        output.Withdraw(task);
     }
 
     /// <summary>A released dispatcher takes a message back without a word, after this time.</summary>
@@ -84,15 +138,18 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
             return;
 
         _expireAt = context.Now + context.Log.ConfirmTimeout;
-        foreach (var task in _open.Values.Where(IsExpired))
-            _open.Remove((task.Dispatcher, task.Number));
+        foreach (var task in _open.Values.Where(each => IsExpired(each) && context.Now - each.At >= 4 * context.Log.ConfirmTimeout))
+            GiveBack(task);
     }
 
-    private void Report(OpenTask task, GroupTaskResult result)
+    /// <summary>Sends the first result of a task, and a confirmation that comes after it.</summary>
+    private void Report(OpenTask task, Outcome outcome)
     {
-        result.Number = task.Number;
-        if (!task.IsReported && !task.Dispatcher.IsGone)
-            sessions.Send(task.Dispatcher, new SessionItem { Result = result });
+        var isConfirmed = outcome.Kind == OutcomeKind.Confirmed;
+        if (!isConfirmed)
+            task.UnmarkedUntil = Instant.Zero;
+        if ((!task.IsReported || isConfirmed) && !task.Dispatcher.IsGone)
+            sessions.Send(task.Dispatcher, new SessionItem { Result = TaskResults.Of(task.Number, outcome) });
 
         task.IsReported = true;
         _open.Remove((task.Dispatcher, task.Number));
@@ -108,7 +165,18 @@ internal sealed class OpenTask(TopicNode dispatcher, ulong number, Registration 
 
     public Registration Member => member;
 
+    public SubscriptionKey Group => new(member.Name, member.Label) { IsGroup = true };
+
     public Instant At => at;
+
+    /// <summary>The number of attempts that have failed, with this member or with others.</summary>
+    public int Failures { get; init; }
+
+    /// <inheritdoc cref="Job.IsOrdered"/>
+    public bool IsOrdered { get; init; }
+
+    /// <summary>The subscriber that has got it.</summary>
+    public HostRef Subscriber { get; set; }
 
     /// <summary>Whether its dispatcher grants leases. A released one does not.</summary>
     public bool HasLease { get; init; }
@@ -130,6 +198,15 @@ internal sealed class OpenTask(TopicNode dispatcher, ulong number, Registration 
     public ILeaseCopy? Copy { private get; set; }
 
     public bool MayBeRepeatedAt(Instant now) => now >= UnmarkedUntil;
+
+    /// <summary>An earlier version would hand a message that comes back to the same member again.</summary>
+    public Job ToJob(HostRef content) => new(new HostRef(this), content)
+    {
+        IsShared = true,
+        MayMove = dispatcher.HasWorkers,
+        IsOrdered = IsOrdered,
+        Failures = Failures,
+    };
 }
 
 /// <summary>A member's copy of <see cref="OpenTask.UnmarkedUntil"/>. It has a revocation before the dispatcher gets the answer.</summary>

@@ -3,10 +3,10 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>Holds a <see cref="GroupDispatcher"/> for each group that has a member on this node.</summary>
-internal sealed class GroupTable(TopicContext context, SessionTable sessions, Registry registry, RegistryExchange exchange)
+internal sealed class GroupTable(TopicContext context, IRouterOutput output, SessionTable sessions, Registry registry, RegistryExchange exchange)
 {
     private readonly Dictionary<(string Topic, string Name), GroupDispatcher> _groups = [];
-    private readonly GroupTasks _tasks = new(context, sessions, registry);
+    private readonly GroupTasks _tasks = new(context, sessions);
     private long _version;
 
     public int Count => _groups.Count;
@@ -16,10 +16,16 @@ internal sealed class GroupTable(TopicContext context, SessionTable sessions, Re
     public void Join(string topic, string name)
     {
         if (!_groups.ContainsKey((topic, name)))
-            _groups.Add((topic, name), new GroupDispatcher(context, registry, exchange, _tasks, topic, name));
+            _groups.Add((topic, name), new GroupDispatcher(context, output, registry, exchange, _tasks, new(topic, name) { IsGroup = true }));
     }
 
     public void OnResult(TopicNode from, GroupTaskResult result) => _tasks.OnResult(from, result);
+
+    public void OnRoom(TopicNode from, MemberRoom news)
+    {
+        if (registry.Find(from, Registration.Of(news.Member)) is { Registration: var (_, topic, name, _) } member)
+            Find(topic, name)?.Jobs?.LoadOf(member).Room = news.Room;
+    }
 
     public void Advance()
     {
@@ -30,12 +36,11 @@ internal sealed class GroupTable(TopicContext context, SessionTable sessions, Re
         {
             if ((hasChanged || group.IsChanging) && !group.Advance())
                 _groups.Remove(key);
+
+            group.Jobs?.HandOut();
         }
 
-        _tasks.HandOut();
-
         // A step that has changed a claim may allow the next one.
-        if (registry.GroupsVersion != _version)
-            context.WakeAt(context.Now);
+        context.WakeAt(registry.GroupsVersion != _version ? context.Now : _tasks.NextDeadline);
     }
 }

@@ -1,57 +1,68 @@
-using System.Runtime.CompilerServices;
 using Google.Protobuf;
-using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Handlers;
 using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>
-/// Hands each message of the groups that this node dispatches to the member with the least to do. It takes a message back if that member
-/// stops, falls silent or does not confirm in time. The next member gets it with a mark, unless the first has never seen it.
+/// Sends the messages of the groups that this node dispatches to the members that were chosen, and takes a message back if its member's
+/// node falls silent. The next member gets it with a mark, unless the first has never seen it.
 /// </summary>
 /// <remarks>
 /// An unmarked message comes with a lease, after which the member's node marks it by itself. The dispatcher renews the lease while it hears
 /// that node. It gives the message to another member only when the first has confirmed the revocation, or the lease has run out.
 /// </remarks>
-internal sealed class GroupTasks(TopicContext context, SessionTable sessions, Registry registry)
+internal sealed class GroupTasks(TopicContext context, SessionTable sessions)
 {
     public static readonly TimeSpan LeaseTime = TimeSpan.FromSeconds(5);
+
+    /// <summary>The most attempts at one message whose late confirmation still counts.</summary>
+    private const int MaxAssignments = 16;
+
     private static readonly TimeSpan RenewInterval = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<ulong, Assignment> _assignments = [];
-    private readonly ConditionalWeakTable<Listener, Load> _loads = [];
-    private List<Job> _waiting = [];
     private ulong _lastNumber;
     private Instant _checkAt = Instant.Never;
 
-    private enum State
+    public Instant NextDeadline => _checkAt;
+
+    public void Assign(GroupJob job, Listener member)
     {
-        Open,
+        var (until, load) = (LeaseEndOf(job.Owner.Group), job.Owner.LoadOf(member));
+        job.IsMarked |= until <= context.Now;
+        if (job.Assignments.Count == MaxAssignments)
+            Remove(job.Assignments[0]);
 
-        /// <summary>The member may still read the message as unmarked.</summary>
-        Revoking,
-
-        /// <summary>Another member has the message. The assignment stays for a while, because a late confirmation counts too.</summary>
-        TakenBack,
+        var assignment = new Assignment(++_lastNumber, job, member) { Since = context.Now, LeaseUntil = job.IsMarked ? Instant.Zero : until };
+        _assignments.Add(assignment.Number, assignment);
+        job.Assignments.Add(assignment);
+        CheckBy(DueAt(assignment));
+        (load.Open, member.LastTurn) = (load.Open + 1, (long)assignment.Number);
+        context.Counters.Repeated += job.IsMarked ? 1 : 0;
+        var message = job.Delivered.Message;
+        var stamp = ObjectStamp.In(message.Payload).Id == 0 ? ObjectStamp.Of(message, job.Delivered.At) : default;
+        var task = new GroupTask
+        {
+            Number = assignment.Number,
+            To = member.Registration.ToMessage(),
+            MayBeRepeated = job.IsMarked,
+            UnmarkedUntil = job.IsMarked ? 0 : member.Node.TimeOf(until),
+            Message = UnsafeByteOperations.UnsafeWrap(message.Payload),
+            Failures = job.Failures,
+            IsOrdered = job.IsOrdered,
+            AsksRoom = load.Room is null,
+            Id = stamp.Id,
+            PublishedAt = stamp.At.Micros,
+        };
+        sessions.Send(member.Node, new SessionItem { Task = task });
     }
 
-    public void Add(GroupDispatcher group, MessageDelivered delivered) =>
-        _waiting.Add(new Job(group, delivered) { IsMarked = delivered.MayBeRepeated });
-
-    /// <summary>
-    /// Drops the messages of a group whose subscription has ended. Returns true when no member can read one as unmarked any more, so that
-    /// the next dispatcher may hand them out again.
-    /// </summary>
-    public bool TryRelease(GroupDispatcher group)
+    /// <summary>Withdraws the copies of a job that is over.</summary>
+    public void TakeBack(GroupJob job)
     {
-        _waiting.RemoveAll(job => job.Group == group);
-        foreach (var assignment in _assignments.Values.Where(each => each.Job.Group == group))
-        {
-            assignment.Job.IsOver = true;
-            Check(assignment);
-        }
-
-        return !_assignments.Values.Any(each => each.Job.Group == group);
+        for (var i = job.Assignments.Count - 1; i >= 0; i--)
+            Check(job.Assignments[i]);
     }
 
     public void OnResult(TopicNode from, GroupTaskResult result)
@@ -66,18 +77,16 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions, Re
             return;
         }
 
-        Remove(assignment);
-        var load = LoadOf(assignment.Member);
+        var (outcome, wasItsTurn) = (TaskResults.OutcomeOf(result), assignment.State != AssignmentState.TakenBack);
+        if (outcome.Kind is OutcomeKind.Failed or OutcomeKind.Parked && !job.IsOver)
+            SetTakenBack(assignment);
+        else
+            Remove(assignment);
+
         if (result.IsConfirmed)
-        {
-            (load.AvoidUntil, load.LastConfirmed, job.IsOver) = (Instant.Zero, (result.Number, context.Now), true);
-            Settle(job, DeliveryOutcome.Confirmed);
-        }
-        else if (assignment.State != State.TakenBack)
-        {
-            (load.AvoidUntil, job.IsMarked) = (context.Now + context.Log.ConfirmTimeout, job.IsMarked || result.WasDelivered);
-            _waiting.Add(job);
-        }
+            job.Owner.LoadOf(assignment.Member).LastConfirmed = (result.Number, context.Now);
+        if (result.IsConfirmed || wasItsTurn)
+            job.Owner.OnOutcome(job, assignment.Member, outcome);
     }
 
     /// <param name="hasChanged">Whether a member has come or gone since the last call.</param>
@@ -90,69 +99,46 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions, Re
         foreach (var assignment in _assignments.Values)
             Check(assignment);
 
-        var leased = _assignments.Values.Where(each => each is { State: State.Open, LeaseUntil.Micros: > 0 });
-        foreach (var ofNode in leased.GroupBy(each => (each.Member.Node, each.Job.Group)))
+        var leased = _assignments.Values.Where(each => each is { State: AssignmentState.Open, LeaseUntil.Micros: > 0 });
+        foreach (var ofNode in leased.GroupBy(each => (each.Member.Node, each.Job.Owner.Group)))
             Renew(ofNode.Key.Node, ofNode.Key.Group, ofNode);
     }
 
-    public void HandOut()
+    /// <summary>A member with a worker reports its own time-outs. One of an earlier version has the message in its mailbox.</summary>
+    private Instant DueAt(Assignment assignment)
     {
-        if (_waiting.Count > 0)
-        {
-            (var waiting, _waiting) = (_waiting, []);
-            waiting.ForEach(HandOut);
-        }
+        if (assignment.Member.Node.HasWorkers)
+            return Instant.Never;
 
-        context.WakeAt(_checkAt);
-    }
+        // The time that a message waits there, behind others that its member works off, does not count.
+        if (assignment.Job.Owner.LoadOf(assignment.Member).LastConfirmed is var (earlier, at) && earlier < assignment.Number)
+            assignment.Since = Instant.Max(assignment.Since, at);
 
-    private void HandOut(Job job)
-    {
-        if (job.IsOver)
-            return;
-
-        if (Choose(job.Group) is { } member)
-            Assign(job, member);
-        else if (job.Group.IsStopping)
-            Settle(job, DeliveryOutcome.Returned);
-        else
-            _waiting.Add(job);
+        return assignment.Since + context.Log.ConfirmTimeout;
     }
 
     private void Check(Assignment assignment)
     {
-        // The time that a message waits in the mailbox, behind others that its member works off, does not count.
-        if (LoadOf(assignment.Member).LastConfirmed is var (earlier, at) && earlier < assignment.Number)
-            assignment.Since = Instant.Max(assignment.Since, at);
-
-        var (job, node, dueAt) = (assignment.Job, assignment.Member.Node, assignment.Since + context.Log.ConfirmTimeout);
-        if (assignment.State == State.Open && (job.IsOver || node.IsGone || node.IsSilent || context.Now >= dueAt))
-            Revoke(assignment);
-
-        if (assignment.State == State.Revoking && context.Now >= assignment.LeaseUntil)
+        var (job, node, dueAt) = (assignment.Job, assignment.Member.Node, DueAt(assignment));
+        if (assignment.State == AssignmentState.Open && (job.IsOver || node.IsGone || node.IsSilent || context.Now >= dueAt))
         {
-            (assignment.State, job.IsMarked) = (State.TakenBack, true);
-            _waiting.Add(job);
+            assignment.State = AssignmentState.Revoking;
+            if (!node.IsGone)
+                sessions.Send(node, new SessionItem { Revoke = assignment.Number });
         }
 
-        if (assignment.State == State.TakenBack && (job.IsOver || context.Now - assignment.Since > 4 * context.Log.ConfirmTimeout))
+        if (assignment.State == AssignmentState.Revoking && context.Now >= assignment.LeaseUntil)
+        {
+            SetTakenBack(assignment);
+            var late = new Outcome(OutcomeKind.Failed) { Cause = $"A member on {node.Name} has not confirmed it in time." };
+            if (!job.IsOver)
+                job.Owner.OnOutcome(job, assignment.Member, context.Now >= dueAt ? late : Outcome.Abandoned);
+        }
+
+        if (assignment.State == AssignmentState.TakenBack && (job.IsOver || node.IsGone))
             Remove(assignment);
-        else
-            CheckBy(assignment.State switch { State.Open => dueAt, State.Revoking => assignment.LeaseUntil, _ => Instant.Never });
-    }
-
-    private void Revoke(Assignment assignment)
-    {
-        var (node, key) = (assignment.Member.Node, assignment.Job.Group.Key);
-        assignment.State = State.Revoking;
-        if (!node.IsGone)
-            sessions.Send(node, new SessionItem { Revoke = assignment.Number });
-        if (assignment.Job.IsOver)
-            return;
-
-        LoadOf(assignment.Member).AvoidUntil = context.Now + (4 * context.Log.ConfirmTimeout);
-        if (node is { IsGone: false, IsSilent: false })
-            context.Warn($"{key}", $"A member of {key} on {node.Name} has not confirmed a message in time. Does it call Confirm()?");
+        else if (assignment.State != AssignmentState.TakenBack)
+            CheckBy(assignment.State == AssignmentState.Open ? dueAt : assignment.LeaseUntil);
     }
 
     /// <summary>A node that has stopped answering gets no more time, so that others need not wait long for its messages.</summary>
@@ -172,71 +158,47 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions, Re
 
     private Instant LeaseEndOf(GroupDispatcher group) => Instant.Min(context.Now + LeaseTime, group.SoleUntil);
 
-    private Listener? Choose(GroupDispatcher group) => registry.Like(RegistrationKind.Member, group.Key.Topic, group.Key.Name)
-        .Where(member => !member.Node.IsSilent)
-        .MinBy(member => (LoadOf(member).AvoidUntil > context.Now, LoadOf(member).Open, member.LastTurn));
-
-    private void Assign(Job job, Listener member)
-    {
-        var until = LeaseEndOf(job.Group);
-        job.IsMarked |= until <= context.Now;
-        var assignment =
-            new Assignment(++_lastNumber, job, member) { Since = context.Now, LeaseUntil = job.IsMarked ? Instant.Zero : until };
-        _assignments.Add(assignment.Number, assignment);
-        CheckBy(context.Now + context.Log.ConfirmTimeout);
-        LoadOf(member).Open++;
-        member.LastTurn = (long)assignment.Number;
-        context.Counters.Repeated += job.IsMarked ? 1 : 0;
-        var task = new GroupTask
-        {
-            Number = assignment.Number,
-            To = member.Registration.ToMessage(),
-            MayBeRepeated = job.IsMarked,
-            UnmarkedUntil = job.IsMarked ? 0 : member.Node.TimeOf(until),
-            Message = UnsafeByteOperations.UnsafeWrap(job.Delivered.Message.Payload),
-        };
-        sessions.Send(member.Node, new SessionItem { Task = task });
-    }
-
     private void CheckBy(Instant time) => _checkAt = Instant.EarliestOf(_checkAt, time, context.Now + RenewInterval);
 
-    private void Settle(Job job, DeliveryOutcome outcome) =>
-        context.Signal(new DeliverySettled(job.Group.Key, job.Delivered.Delivery, outcome));
+    private static void SetTakenBack(Assignment assignment)
+    {
+        assignment.Job.Owner.LoadOf(assignment.Member).Open -= assignment.State == AssignmentState.TakenBack ? 0 : 1;
+        assignment.State = AssignmentState.TakenBack;
+    }
 
     private void Remove(Assignment assignment)
     {
-        if (_assignments.Remove(assignment.Number))
-            LoadOf(assignment.Member).Open--;
+        SetTakenBack(assignment);
+        _assignments.Remove(assignment.Number);
+        assignment.Job.Assignments.Remove(assignment);
+        assignment.Job.Owner.Release(assignment.Job);
     }
+}
 
-    private Load LoadOf(Listener member) => _loads.GetOrCreateValue(member);
+/// <summary>A job that was sent to a member.</summary>
+internal sealed class Assignment(ulong number, GroupJob job, Listener member)
+{
+    public ulong Number => number;
 
-    /// <summary>A message of a group, over all its assignments.</summary>
-    private sealed record Job(GroupDispatcher Group, MessageDelivered Delivered)
-    {
-        public bool IsMarked { get; set; }
+    public GroupJob Job => job;
 
-        /// <summary>Whether a member has confirmed it, or the group's subscription has ended.</summary>
-        public bool IsOver { get; set; }
-    }
+    public Listener Member => member;
 
-    private sealed record Assignment(ulong Number, Job Job, Listener Member)
-    {
-        public State State { get; set; }
+    public AssignmentState State { get; set; }
 
-        public Instant Since { get; set; }
+    public Instant Since { get; set; }
 
-        /// <summary>Zero if the member cannot read the message as unmarked.</summary>
-        public Instant LeaseUntil { get; set; }
-    }
+    /// <summary>Zero if the member cannot read the message as unmarked.</summary>
+    public Instant LeaseUntil { get; set; }
+}
 
-    private sealed class Load
-    {
-        public int Open { get; set; }
+internal enum AssignmentState
+{
+    Open,
 
-        public (ulong Number, Instant At)? LastConfirmed { get; set; }
+    /// <summary>The member may still read the message as unmarked.</summary>
+    Revoking,
 
-        /// <summary>Until when others are preferred, because this member has failed a message.</summary>
-        public Instant AvoidUntil { get; set; }
-    }
+    /// <summary>The message may go to another member. The assignment stays, because a late confirmation counts too.</summary>
+    TakenBack,
 }

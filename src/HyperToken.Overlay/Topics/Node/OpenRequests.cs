@@ -4,7 +4,7 @@ using HyperToken.Overlay.Wiring;
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>The requests of the application that wait for other nodes, or for the members of a group.</summary>
-internal sealed class OpenRequests(TopicContext context, TopicRouter router)
+internal sealed class OpenRequests(TopicContext context, TopicRouter router, ITopicOutput output)
 {
     private readonly List<Request> _open = [];
 
@@ -31,7 +31,7 @@ internal sealed class OpenRequests(TopicContext context, TopicRouter router)
             Begin(new Request(added, added.To) { Step = added.To.Kind == RegistrationKind.Member ? Step.AwaitGroup : Step.AwaitSync });
     }
 
-    public void OnMemberRemoved(TopicRequest request, Registration member) =>
+    public void OnMemberRemoved(RemoveSubscriber request, Registration member) =>
         Begin(new Request(request, member) { Step = Step.Drain, Deadline = context.Now + NamedSubscription.DrainLimit });
 
     public void OnListing(ListListeners listing) => Begin(new Request(listing, Registration: default) { Step = Step.AwaitListeners });
@@ -62,6 +62,7 @@ internal sealed class OpenRequests(TopicContext context, TopicRouter router)
                 return true;
             case Step.Drain when !router.Members.Open.Any(task => task.Member == to) || context.HasCome(request.Deadline):
                 router.Members.OnStopped(to);
+                output.CloseMember(((RemoveSubscriber)request.Original).Subscriber);
                 context.Answer(request.Original.Caller);
                 return true;
             default:

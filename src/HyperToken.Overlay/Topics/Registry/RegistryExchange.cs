@@ -66,6 +66,7 @@ internal sealed class RegistryExchange(TopicContext context, SessionTable sessio
         {
             Name = context.Self.Name,
             Member = context.Self.Member,
+            HasWorkers = context.Self.HasWorkers,
             Contact = ContactCodec.ToRecord(context.Contact).ToByteString(),
             Nodes = { others.Select(other => ByteString.CopyFrom(other.Id.ToByteArray())) },
             AbsentLogs = { registry.AbsentLogs.ToDictionary(each => each.Key, each => (ulong)(each.Value - context.Now).TotalMilliseconds) },
@@ -77,7 +78,7 @@ internal sealed class RegistryExchange(TopicContext context, SessionTable sessio
 
     public void OnHello(TopicNode from, NodeHello hello)
     {
-        (from.Name, from.Member) = (hello.Name[..Math.Min(hello.Name.Length, MaxNameLength)], hello.Member);
+        (from.Name, from.Member, from.HasWorkers) = (hello.Name[..Math.Min(hello.Name.Length, MaxNameLength)], hello.Member, hello.HasWorkers);
         from.Contact = ContactCodec.Read(hello.Contact) is { } contact && contact.Id == from.Id && (!context.Contact.IsSigned || contact.Verify()) ? contact : null;
         sessions.OnHello(from);
         foreach (var id in hello.Nodes.Where(each => each.Length == PeerId.Size))

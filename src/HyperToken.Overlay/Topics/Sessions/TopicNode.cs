@@ -24,6 +24,9 @@ internal sealed class TopicNode(PeerId id, Session? session)
     /// <summary>Null until its hello has arrived.</summary>
     public Contact? Contact { get; set; }
 
+    /// <summary>Whether its members of groups have a <see cref="Handlers.Worker"/>, and its dispatchers know of those.</summary>
+    public bool HasWorkers { get; set; } = session is null;
+
     /// <summary>The last sync that it has answered.</summary>
     public ulong Synced { get; set; }
 

@@ -2,7 +2,7 @@ using HyperToken.Overlay;
 using HyperToken.Overlay.Topics;
 using HyperToken.Peers;
 
-namespace HyperToken.Topics;
+namespace HyperToken.Handlers;
 
 /// <summary>The lease of one message of a group. The topics' actor writes it, and the member reads it from any thread.</summary>
 internal sealed class MemberLease(Instant unmarkedUntil, PeerClock clock) : ILeaseCopy

@@ -1,16 +1,16 @@
 using Akka;
-using Akka.Streams;
 using Akka.Streams.Dsl;
-using HyperToken.Log;
+using HyperToken.Handlers;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Handlers;
 using HyperToken.Overlay.Log;
 using HyperToken.Topics;
 
 namespace HyperToken;
 
 /// <summary>
-/// Named subscriptions as streams of Akka.Streams. A source gives at most <c>hypertoken.log.max-unconfirmed</c> elements beyond the oldest
-/// unconfirmed one; the others wait in the log. So confirm each element, also those that the stream filters out.
+/// Named subscriptions as streams of Akka.Streams. A source has at most <c>hypertoken.log.max-unconfirmed</c> unconfirmed elements;
+/// the others wait in the log. So confirm each element, also those that the stream filters out.
 /// </summary>
 /// <example><code>
 /// topics.NamedSource&lt;Order&gt;("orders", "billing", SubscriptionStart.Now, gap => log.Error("{0}", gap))
@@ -30,7 +30,8 @@ public static class NamedStreams
         this HyperTokenTopics topics, string topic, string name, SubscriptionStart start, Action<SubscriptionGap> onGap)
     {
         ArgumentNullException.ThrowIfNull(topics);
-        LogSubscriber.CheckName(topic, nameof(topic));
+        NamedSubscriber.CheckName(topic, nameof(topic));
+        topics.WarnIfPattern(topic, nameof(NamedSource));
         return SourceOf<T>(topics.Peer, topics.Handle, new SubscriptionKey(topic, name), start, onGap)
             .MapMaterializedValue(subscriber => subscriber.BegunAsync());
     }
@@ -51,32 +52,15 @@ public static class NamedStreams
     /// <summary>A sink that confirms each element.</summary>
     public static Sink<Confirmable<T>, Task<Done>> ConfirmingSink<T>() => Sink.ForEach<Confirmable<T>>(static element => element.Confirm());
 
-    internal static Source<Confirmable<T>, LogSubscriber> SourceOf<T>(
+    internal static Source<Confirmable<T>, NamedSubscriber> SourceOf<T>(
         HyperTokenPeer peer, TopicsHandle? topics, SubscriptionKey key, SubscriptionStart start, Action<SubscriptionGap> onGap)
     {
-        LogSubscriber.CheckName(key.Name, "name");
+        NamedSubscriber.CheckName(key.Name, "name");
         ArgumentNullException.ThrowIfNull(onGap);
 
-        // The buffer has room for all unconfirmed messages, and for a gap in every stream.
-        return Source.ActorRef<object>(peer.Settings.Log.MaxUnconfirmed + StreamCatalog.MaxStreams, OverflowStrategy.Fail)
-            .MapMaterializedValue(source => new LogSubscriber(peer, topics, key, source, isStream: true).Subscribe(start))
-            .SelectMany(received => ElementsOf<T>(received, onGap));
-    }
-
-    private static Confirmable<T>[] ElementsOf<T>(object received, Action<SubscriptionGap> onGap)
-    {
-        switch (received is LogSubscriber.Buffered buffered ? buffered.Take() : received)
-        {
-            case Confirmable { Message: T message } wanted:
-                return [wanted as Confirmable<T> ?? new Confirmable<T>(message, wanted.MayBeRepeated, wanted.Confirm)];
-            case Confirmable other:
-                other.Confirm();
-                break;
-            case SubscriptionGap gap:
-                onGap(gap);
-                break;
-        }
-
-        return [];
+        // A stream loses no message without failing, so it needs no time-out.
+        var window = peer.Log.Settings.SubscriberWindow;
+        var setup = new SubscriberSetup(new HandlerRules { MaxUnconfirmed = window }, window) { Start = start };
+        return Source.FromGraph(new SubscriberSource<T>(() => new NamedSubscriber(peer, topics, key, setup), onGap));
     }
 }

@@ -1,0 +1,62 @@
+using Akka.Actor;
+using HyperToken.Overlay.Log;
+
+namespace HyperToken.Handlers;
+
+/// <summary>
+/// The actors of this node that have a named subscription or are in a group. An actor that subscribes again has restarted, and the caller's
+/// thread has to notice that: a moment later the actor is at its next message. Any thread may call it.
+/// </summary>
+internal sealed class ActorFeeders
+{
+    private readonly Lock _lock = new();
+
+    /// <summary>A group has many members, so its key includes the actor. A named subscription has only one subscriber.</summary>
+    private readonly Dictionary<(SubscriptionKey Key, IActorRef? Member), ActorFeeder> _feeders = [];
+
+    /// <summary>Returns the subscriber that feeds an actor, and starts a new one if there is none.</summary>
+    public Subscriber Subscribe(SubscriptionKey key, IActorRef actor, Func<Subscriber> create)
+    {
+        ActorFeeder? known;
+        lock (_lock)
+        {
+            known = _feeders.GetValueOrDefault(PlaceOf(key, actor));
+            if (known is not { Subscriber.IsStopping: false } || !known.Actor.Equals(actor))
+            {
+                var subscriber = create();
+                subscriber.Feeder = _feeders[PlaceOf(key, actor)] = new ActorFeeder(subscriber, actor);
+                subscriber.Start();
+                return subscriber;
+            }
+        }
+
+        known.OnSubscribedAgain();
+        return known.Subscriber;
+    }
+
+    public ActorFeeder? Find(SubscriptionKey key, IActorRef? actor)
+    {
+        lock (_lock)
+            return _feeders.GetValueOrDefault(PlaceOf(key, actor));
+    }
+
+    public void Remove(ActorFeeder? feeder)
+    {
+        lock (_lock)
+        {
+            if (feeder is not null && Find(feeder.Subscriber.Key, feeder.Actor) == feeder)
+                _feeders.Remove(PlaceOf(feeder.Subscriber.Key, feeder.Actor));
+        }
+    }
+
+    public void OnStopped(IActorRef actor)
+    {
+        ActorFeeder[] stopped;
+        lock (_lock)
+            stopped = [.. _feeders.Values.Where(feeder => feeder.Actor.Equals(actor))];
+
+        Array.ForEach(stopped, feeder => feeder.OnActorStopped());
+    }
+
+    private static (SubscriptionKey, IActorRef?) PlaceOf(SubscriptionKey key, IActorRef? actor) => (key, key.IsGroup ? actor : null);
+}

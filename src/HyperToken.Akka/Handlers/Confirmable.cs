@@ -1,0 +1,122 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Reflection;
+using Akka.Actor;
+using HyperToken.Handlers;
+
+namespace HyperToken;
+
+/// <summary>
+/// A message of a subscription. With a name or in a group it comes again until it is confirmed, also after a restart. An actor can receive it
+/// as this type, or as a <see cref="Confirmable{T}"/> of the object's exact type. Any thread may call its methods.
+/// </summary>
+public abstract class Confirmable : INoSerializationVerificationNeeded
+{
+    private static readonly ConcurrentDictionary<Type, Func<Receipt, Confirmable>> Factories = new();
+    private readonly Action? _confirm;
+    private volatile bool _isMarked;
+
+    private protected Confirmable(object message, bool mayBeRepeated, Action confirm) =>
+        (Message, _isMarked, _confirm, Topic, Attempt) = (message, mayBeRepeated, confirm, "", 1);
+
+    private protected Confirmable(Receipt receipt)
+    {
+        var (incoming, attempt) = (receipt.Incoming, receipt.Attempt);
+        (Receipt, Message, _isMarked) = (receipt, incoming.Content, attempt.MayBeRepeated);
+        (Topic, PublishedAt, Attempt) = (incoming.Topic, incoming.Stamp.Time, attempt.Number);
+    }
+
+    /// <summary>The message.</summary>
+    public object Message { get; }
+
+    /// <summary>16 hexadecimal digits that name the message on all nodes, and in all attempts.</summary>
+    public string Id { get => field ??= Receipt?.Incoming.Stamp.ToString() ?? ""; init; }
+
+    /// <summary>The topic that it was published to, or empty for a peer's broadcast.</summary>
+    public string Topic { get; init; }
+
+    /// <summary>The time by its publisher's clock. For a peer's broadcast, or one of an earlier version, it is the time of arrival.</summary>
+    public DateTimeOffset PublishedAt { get; init; }
+
+    /// <summary>One more than the number of attempts that have failed.</summary>
+    public int Attempt { get; init; }
+
+    /// <summary>Whether the subscription may have delivered it before, or to somebody else. If not, it is new.</summary>
+    /// <remarks>
+    /// In a group this can turn true while the message waits or is handled, so read it right before the work that must not repeat.
+    /// </remarks>
+    public bool MayBeRepeated => _isMarked || (Receipt?.Incoming.Lease is { HasEnded: true } && (_isMarked = true));
+
+    /// <summary>The span that has published it, or the default. Loops and handlers run in a child of it already.</summary>
+    public ActivityContext TraceContext =>
+        ActivityContext.TryParse(Receipt?.Incoming.TraceParent, traceState: null, isRemote: true, out var parent) ? parent : default;
+
+    /// <summary>Null unless <see cref="Retry"/> was called.</summary>
+    public TimeSpan? RetryDelay { get; private set; }
+
+    /// <summary>Null unless <see cref="Park"/> was called.</summary>
+    public string? ParkReason { get; private set; }
+
+    /// <summary>Null if a test of the application has made the message.</summary>
+    internal Receipt? Receipt { get; }
+
+    /// <summary>Says that this one message was handled. It may be called in any order, more than once, and after a time-out.</summary>
+    public void Confirm()
+    {
+        Receipt?.Confirm();
+        _confirm?.Invoke();
+    }
+
+    /// <summary>Has the message come again after a delay of at most a day. This counts as a failed attempt.</summary>
+    public void Retry(TimeSpan delay)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(delay, TimeSpan.Zero);
+        RetryDelay = delay;
+        Receipt?.Fail("The handler has asked for another attempt.", delay);
+    }
+
+    /// <summary>Sets the message aside until an operator retries or skips it. Without a name or a group, it is dropped.</summary>
+    /// <param name="reason">The cause that operators see. It is cut after 200 characters.</param>
+    public void Park(string reason)
+    {
+        ArgumentNullException.ThrowIfNull(reason);
+        ParkReason = reason;
+        Receipt?.Park(reason);
+    }
+
+    /// <summary>Says that the work goes on, so the time-out begins again.</summary>
+    public void InProgress() => Receipt?.Extend();
+
+    /// <inheritdoc />
+    public override string ToString() => $"Confirmable({Message}{(MayBeRepeated ? ", may be repeated" : "")})";
+
+    /// <summary>Wraps an object by its type at run time.</summary>
+    internal static Confirmable Of(Receipt receipt) => Factories.GetOrAdd(receipt.Incoming.Content.GetType(), FactoryOf)(receipt);
+
+    private static Func<Receipt, Confirmable> FactoryOf(Type type) => typeof(Confirmable)
+        .GetMethod(nameof(Create), BindingFlags.NonPublic | BindingFlags.Static)!.MakeGenericMethod(type).CreateDelegate<Func<Receipt, Confirmable>>();
+
+    private static Confirmable<T> Create<T>(Receipt receipt) => new(receipt);
+}
+
+/// <summary>A message of a subscription, with its type.</summary>
+/// <typeparam name="T">The type of the message.</typeparam>
+public sealed class Confirmable<T> : Confirmable
+{
+    /// <summary>Makes a message for a test of a subscriber.</summary>
+    /// <param name="message">The message.</param>
+    /// <param name="mayBeRepeated">Whether it may have been delivered before.</param>
+    /// <param name="confirm">Is called by <see cref="Confirmable.Confirm"/>.</param>
+    public Confirmable(T message, bool mayBeRepeated, Action confirm)
+        : base(message!, mayBeRepeated, confirm)
+    {
+    }
+
+    internal Confirmable(Receipt receipt)
+        : base(receipt)
+    {
+    }
+
+    /// <summary>The message.</summary>
+    public new T Message => (T)base.Message;
+}

@@ -1,0 +1,60 @@
+using HyperToken.Components;
+using HyperToken.Overlay.Handlers;
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Wiring;
+using HyperToken.Peers;
+using HyperToken.Topics;
+
+namespace HyperToken.Handlers;
+
+/// <summary>Gets its messages from the dispatcher of a group.</summary>
+internal sealed class GroupMember(HyperTokenPeer peer, TopicsHandle topics, SubscriptionKey key, SubscriberSetup setup)
+    : Subscriber(peer, key, setup)
+{
+    /// <summary>The topics give it its number, so it learns that from its first task.</summary>
+    private Registration _registration = new(RegistrationKind.Member, key.Topic, key.Name);
+
+    /// <summary>Takes a task, in the topics' actor.</summary>
+    public void Deliver(TopicMessage message, OpenTask task)
+    {
+        _registration = task.Member;
+        if (topics.Reader.Read(message) is not { } read)
+        {
+            topics.Tell(new SettleTask(task, Outcome.Unreadable));
+            return;
+        }
+
+        // Only if both the publisher and the dispatcher run an earlier version is there no stamp.
+        var (lease, stamp) = (new MemberLease(task.UnmarkedUntil, Peer.Extension.Clock), topics.Writer.StampOf(message));
+        task.Copy = lease;
+        Add(task.ToJob(new HostRef(Incoming.Of(message, read) with { Lease = lease, Stamp = stamp })));
+    }
+
+    public void ReportGap(SubscriptionGap gap) => Add(new Job(new HostRef(new object()), new HostRef(new Incoming(gap))) { IsNotice = true });
+
+    public override void Settle(Job job, Outcome outcome)
+    {
+        if (job.Id.Target is OpenTask task)
+            topics.Tell(new SettleTask(task, outcome));
+    }
+
+    public override void OnRoom(int room) => topics.Tell(new SetRoom(_registration, room));
+
+    protected override void Subscribe()
+    {
+        var request = new AddSubscriber(_registration, new HostRef(this))
+        {
+            Ago = Setup.AgoBy(Peer.Extension.Clock.Calendar),
+            IsOrdered = Setup.OrderBy is not null,
+        };
+        _ = BeginAsync(Peer.AskAsync<PeerRequests.Done>(topics.Actor, new NodeMessage(request), Timeout.InfiniteTimeSpan));
+    }
+
+    protected override Task UnsubscribeAsync() =>
+        Peer.AskUnlessStoppedAsync(topics.Actor, new RemoveSubscriber(_registration with { Member = 0 }, new HostRef(this)));
+
+    protected override void OnAbandoned() => topics.Tell(new RemoveStopped(new HostRef(this)));
+
+    protected override void OnClosed() => topics.Feeders.Remove(Feeder);
+}

@@ -1,0 +1,11 @@
+namespace HyperToken;
+
+/// <summary>Handles the messages of a topic. Dependency injection creates one for each message, in a scope of its own.</summary>
+/// <typeparam name="T">The type of the objects.</typeparam>
+public interface ITopicHandler<T>
+{
+    /// <summary>Handles a message. Returning confirms it, unless it was retried or parked. After an exception it comes again.</summary>
+    /// <param name="message">The message.</param>
+    /// <param name="cancellationToken">Is cancelled when the attempt is overdue, or when somebody else may get the message.</param>
+    Task HandleAsync(Confirmable<T> message, CancellationToken cancellationToken);
+}

@@ -1,0 +1,79 @@
+using System.Diagnostics;
+using HyperToken.Metrics;
+
+namespace HyperToken.Handlers;
+
+/// <summary>The messages of an <c>await foreach</c>. Each loop subscribes when it begins, and unsubscribes when it ends.</summary>
+internal sealed class MessageLoop<T>(Func<Subscriber> create, SubscriptionOptions<T> options, CancellationToken stop)
+    : IAsyncEnumerable<Confirmable<T>>
+{
+    public IAsyncEnumerator<Confirmable<T>> GetAsyncEnumerator(CancellationToken cancellationToken = default) =>
+        new Enumerator(create(), options, CancellationTokenSource.CreateLinkedTokenSource(stop, cancellationToken));
+
+    /// <summary>
+    /// Written by hand, because the loop's body has to run in the message's span. An async method cannot change its caller's current span.
+    /// </summary>
+    private sealed class Enumerator : IAsyncEnumerator<Confirmable<T>>
+    {
+        private readonly Subscriber _subscriber;
+        private readonly MessageReader<T> _reader;
+        private readonly CancellationTokenSource _stop;
+        private readonly Lazy<Task> _stopped;
+        private Confirmable<T>? _current;
+        private Activity? _span;
+
+        public Enumerator(Subscriber subscriber, SubscriptionOptions<T> options, CancellationTokenSource stop)
+        {
+            (_subscriber, _stop, _stopped) = (subscriber, stop, new Lazy<Task>(subscriber.StopAsync));
+            _reader = new MessageReader<T>(subscriber, options.OnGap) { ConfirmsItself = !options.KeepsPlace };
+            subscriber.Start();
+            stop.Token.Register(() => _ = _stopped.Value);
+        }
+
+        public Confirmable<T> Current
+        {
+            get
+            {
+                var current = _current ?? throw new InvalidOperationException("The loop has no message at the moment.");
+                _span ??= MessageTraces.StartProcess(current, _subscriber.Key, _subscriber.Peer.Id);
+                return current;
+            }
+        }
+
+        public ValueTask<bool> MoveNextAsync()
+        {
+            EndSpan();
+            return ReadAsync();
+        }
+
+        public ValueTask DisposeAsync()
+        {
+            // If it is unconfirmed, most likely the body has thrown. With more concurrency, it may still be at work elsewhere.
+            if (_reader.ConfirmsItself)
+                _current?.Confirm();
+            else if (!_stop.IsCancellationRequested && _subscriber.Setup.Rules.MaxUnconfirmed == 1)
+                _current?.Receipt!.Fail("The loop has ended without confirming the message.", pause: null);
+
+            _current?.Receipt!.Pass();
+            EndSpan();
+            _stop.Dispose();
+            return new ValueTask(_stopped.Value);
+        }
+
+        private async ValueTask<bool> ReadAsync()
+        {
+            _stop.Token.ThrowIfCancellationRequested();
+            if ((_current = await _reader.NextAsync().ConfigureAwait(false)) is not null)
+                return true;
+
+            _stop.Token.ThrowIfCancellationRequested();
+            return _subscriber.Refusal is { } refusal ? throw refusal : false;
+        }
+
+        private void EndSpan()
+        {
+            MessageTraces.EndProcess(_span, _current, failure: null);
+            _span = null;
+        }
+    }
+}

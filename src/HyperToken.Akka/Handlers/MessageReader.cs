@@ -1,0 +1,44 @@
+using Akka.Event;
+
+namespace HyperToken.Handlers;
+
+/// <summary>Takes the messages of one type from a subscriber, one after the other. It reports gaps, and confirms objects of other types.</summary>
+internal sealed class MessageReader<T>(Subscriber subscriber, Action<SubscriptionGap>? onGap)
+{
+    private const int MaxWarnings = 16;
+
+    private readonly HashSet<Type> _otherTypes = [];
+    private Receipt? _last;
+
+    /// <summary>Whether going on from a message confirms it, as it does without a name or a group.</summary>
+    public bool ConfirmsItself { get; init; }
+
+    /// <summary>Returns the next message, or null when the subscription has ended. It throws whatever the gaps' callback throws.</summary>
+    public async ValueTask<Confirmable<T>?> NextAsync()
+    {
+        if (ConfirmsItself && _last is { Attempt.IsOpen: true })
+            _last.Confirm();
+
+        while ((_last = await subscriber.TakeAsync(_last).ConfigureAwait(false)) is { } receipt)
+        {
+            if (receipt.Gap is { } gap)
+                onGap?.Invoke(gap);
+            else if (receipt.Incoming.Content is T)
+                return new Confirmable<T>(receipt);
+            else
+                PassOver(receipt);
+        }
+
+        return null;
+    }
+
+    private void PassOver(Receipt receipt)
+    {
+        receipt.Confirm();
+        if (subscriber.Key is { Name.Length: > 0, IsTransient: false } && _otherTypes.Count < MaxWarnings && receipt.Incoming.Content.GetType() is var type && _otherTypes.Add(type))
+        {
+            Logging.GetLogger(subscriber.Peer.Extension.System, typeof(Subscriber)).Warning(
+                "Subscription {Subscription} reads {Wanted}, and so confirms each {Type} unhandled", subscriber.Key, typeof(T), type);
+        }
+    }
+}

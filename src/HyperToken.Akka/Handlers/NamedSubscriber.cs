@@ -1,0 +1,130 @@
+using Akka.Actor;
+using Akka.Event;
+using HyperToken.Components;
+using HyperToken.Overlay.Handlers;
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Wire;
+using HyperToken.Overlay.Wiring;
+using HyperToken.Topics;
+
+namespace HyperToken.Handlers;
+
+/// <summary>Gets its messages from the log of this node.</summary>
+/// <param name="peer">The peer.</param>
+/// <param name="topics">Reads the objects of the subscription's topic. Null if it has none, and gets the peer's broadcasts.</param>
+/// <param name="key">The subscription.</param>
+/// <param name="setup">The application's wishes.</param>
+internal sealed class NamedSubscriber(HyperTokenPeer peer, TopicsHandle? topics, SubscriptionKey key, SubscriberSetup setup)
+    : Subscriber(peer, key, setup)
+{
+    public const int MaxNameLength = LogFrame.MaxNameLength;
+
+    private Task _registered = Task.CompletedTask;
+    private IActorRef _log = ActorRefs.Nobody;
+
+    /// <inheritdoc cref="SubscriptionBegun.HadCursor"/>
+    public bool HadCursor { get; private set; }
+
+    /// <summary>Tells publishers that a log wants the topic, so that they broadcast it even if it is selective.</summary>
+    private Registration Registration => new(RegistrationKind.Named, Key.Topic, Key.Name);
+
+    /// <exception cref="ArgumentException">The text cannot name a subscription or its topic.</exception>
+    public static void CheckName(string text, string parameter)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(text, parameter);
+        if (text.Length > MaxNameLength)
+            throw new ArgumentException($"The {parameter} of a named subscription or a group can have at most {MaxNameLength} characters.", parameter);
+    }
+
+    public override async Task BegunAsync()
+    {
+        await base.BegunAsync().ConfigureAwait(false);
+        await _registered.ConfigureAwait(false);
+    }
+
+    /// <summary>Takes a signal of the subscription, in the log's actor.</summary>
+    public void Handle(SubscriberSignal signal, IActorRef log)
+    {
+        _log = log;
+        switch (signal)
+        {
+            case MessageDelivered delivered:
+                Add(JobOf(delivered));
+                break;
+            case GapFound found:
+                Add(NoticeOf(NamedJobs.IdOf(found), SubscriptionGap.Of(Key, found.Gap)));
+                break;
+            case DeliveryWithdrawn withdrawn:
+                Withdraw(new HostRef(withdrawn.Delivery));
+                break;
+            case DeliveryHurried hurried:
+                Do(static (worker, id, _) => worker.Hurry(id), new HostRef(hurried.Delivery));
+                break;
+            case SubscriptionBegun begun:
+                HadCursor = begun.HadCursor;
+                OnBegun();
+                break;
+            case SubscriptionStopping:
+                Stop();
+                break;
+            case SubscriptionEnded { Refusal: { } refusal }:
+                Logging.GetLogger(Peer.Extension.System, this).Error("Subscription {Subscription} cannot begin: {Cause}", Key, refusal);
+                OnRefused(new InvalidOperationException(refusal));
+                break;
+            case SubscriptionEnded:
+                Close();
+                break;
+        }
+    }
+
+    public override void Settle(Job job, Outcome outcome)
+    {
+        if (NamedJobs.SignalOf(Key, job, outcome) is { } signal)
+            _log.Tell(new NodeMessage(signal), ActorRefs.NoSender);
+    }
+
+    protected override void Subscribe()
+    {
+        if (Peer.Log is { HasFile: false, Cluster: null } && !Key.IsTransient)
+        {
+            Peer.Extension.Limits.WarnOf(
+                nameof(NamedSubscriber),
+                "Named subscriptions outside a cluster forget their place when the process ends, unless hypertoken.log.path names a file.");
+        }
+
+        var (clock, self) = (Peer.Extension.Clock, new HostRef(this));
+        if (topics is not null)
+            _registered = Peer.AskUnlessStoppedAsync(topics.Actor, new AddSubscriber(Registration, self));
+
+        TellLog(new StartSubscription(Key, self, clock.Now, Setup.AgoBy(clock.Calendar)) { Window = Setup.Window });
+    }
+
+    /// <summary>The subscription goes on if it has another subscriber by now.</summary>
+    protected override Task UnsubscribeAsync() => Peer.StopSubscriptionsAsync(new StopSubscriptions(Key) { Subscriber = new HostRef(this) });
+
+    protected override void OnAbandoned() => TellLog(new SubscriberStopped(new HostRef(this)));
+
+    protected override void OnClosed()
+    {
+        topics?.Feeders.Remove(Feeder);
+        topics?.Tell(new RemoveSubscriber(Registration, new HostRef(this)));
+    }
+
+    private Job JobOf(MessageDelivered delivered)
+    {
+        var (broadcast, stamp) = (delivered.Message, ObjectStamp.Of(delivered.Message, delivered.At));
+        var incoming = topics is null ? new Incoming(broadcast) { Stamp = stamp }
+            : TopicMessage.TryRead(broadcast) is { } message && topics.Reader.Read(message) is { } read ? Incoming.Of(message, read) with { Stamp = stamp }
+            : null;
+        if (incoming is not null)
+            return NamedJobs.Of(delivered, new HostRef(incoming), Setup.KeyOf(incoming.Content), Peer.Extension.Clock.Now);
+
+        var gap = new LogGap(broadcast.Origin, broadcast.Sequence, broadcast.Sequence, IsUnreadable: true) { Message = broadcast };
+        return NoticeOf(new HostRef(delivered.Delivery), SubscriptionGap.Of(Key, gap));
+    }
+
+    private Job NoticeOf(HostRef id, SubscriptionGap gap) => new(id, new HostRef(new Incoming(gap))) { IsNotice = true, Key = Setup.KeyOf(gap) };
+
+    private void TellLog(NodeSignal request) => Peer.Actor.Tell(new NodeMessage(new LogRequest(request)), ActorRefs.NoSender);
+}

@@ -1,0 +1,60 @@
+using Akka.Actor;
+using HyperToken.Components;
+using HyperToken.Overlay.Handlers;
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Wiring;
+using HyperToken.Peers;
+using HyperToken.Topics;
+
+namespace HyperToken.Handlers;
+
+/// <summary>Gets the objects that are published from now on. It cannot slow a network down, so it drops those that it has no room for.</summary>
+internal sealed class PlainSubscriber(HyperTokenPeer peer, TopicsHandle topics, Registration to, SubscriberSetup setup)
+    : Subscriber(peer, new SubscriptionKey(to.Name, Name: ""), setup)
+{
+    private Overflow? _overflow;
+
+    /// <summary>Takes an object, in the topics' actor.</summary>
+    public void Deliver(TopicMessage message, (object Content, IActorRef? Sender) read)
+    {
+        if (Count < Setup.Window)
+        {
+            _overflow = null;
+            Add(Incoming.Of(message, read) with { Stamp = topics.Writer.StampOf(message) }, isNotice: false);
+            return;
+        }
+
+        topics.Slow.OnDropped(to.Name, Setup.Window);
+        if (_overflow?.TryCount() != true)
+            Add(new Incoming(_overflow = new Overflow(to.Name)), isNotice: true);
+    }
+
+    /// <summary>Only a name or a group has a place for parked messages.</summary>
+    public override void Settle(Job job, Outcome outcome)
+    {
+        if (outcome.Kind == OutcomeKind.Parked)
+            topics.Slow.OnGivenUp(to.Name, outcome.Cause);
+    }
+
+    protected override void Subscribe() =>
+        _ = BeginAsync(Peer.AskAsync<PeerRequests.Done>(topics.Actor, new NodeMessage(new AddSubscriber(to, new HostRef(this)))));
+
+    protected override Task UnsubscribeAsync() => Peer.AskUnlessStoppedAsync(topics.Actor, new RemoveSubscriber(to, new HostRef(this)));
+
+    protected override void OnAbandoned() => topics.Tell(new RemoveStopped(new HostRef(this)));
+
+    private void Add(Incoming incoming, bool isNotice) =>
+        Add(new Job(new HostRef(new object()), new HostRef(incoming)) { Key = Setup.KeyOf(incoming.Content), IsNotice = isNotice });
+}
+
+/// <summary>Counts the objects that a plain subscriber has dropped in a row, until the application hears of them.</summary>
+internal sealed class Overflow(string topic)
+{
+    private long _count = 1;
+
+    /// <summary>Returns false if the application has heard the count already.</summary>
+    public bool TryCount() => Interlocked.Increment(ref _count) > 0;
+
+    public SubscriptionGap Close() => new(topic, Name: "", Publisher: null, Interlocked.Exchange(ref _count, long.MinValue));
+}

@@ -1,0 +1,65 @@
+using Akka.Actor;
+using HyperToken.Overlay.Handlers;
+using HyperToken.Overlay.Topics;
+
+namespace HyperToken.Handlers;
+
+/// <summary>One attempt at a message, as the application ends it. Any thread may call it.</summary>
+internal sealed class Receipt(Subscriber subscriber, Attempt attempt)
+{
+    private CancellationTokenSource? _cancellation;
+
+    public Attempt Attempt => attempt;
+
+    public Incoming Incoming => (Incoming)attempt.Job.Content.Target!;
+
+    /// <summary>The gap that it stands for, or null if it is a message.</summary>
+    public SubscriptionGap? Gap => attempt.Job.IsNotice ? Incoming.Content as SubscriptionGap ?? ((Overflow)Incoming.Content).Close() : null;
+
+    /// <summary>Is cancelled when the attempt is overdue, or when the subscription has given the message to somebody else.</summary>
+    public CancellationToken Cancellation => Source.Token;
+
+    /// <summary>Whether the subscription has given the attempt up.</summary>
+    public bool IsCancelled => attempt.IsCancelled;
+
+    private CancellationTokenSource Source => LazyInitializer.EnsureInitialized(ref _cancellation);
+
+    public void Confirm() => subscriber.Do(static (worker, attempt, now) => worker.Confirm(attempt, now), attempt);
+
+    /// <inheritdoc cref="Worker.Pass"/>
+    public void Pass() => subscriber.Do(static (worker, attempt, _) => worker.Pass(attempt), attempt);
+
+    public void Extend() => subscriber.Do(static (_, attempt, now) => Worker.Extend(attempt, now), attempt);
+
+    public void Fail(string cause, TimeSpan? pause) =>
+        subscriber.Do(static (worker, state, now) => worker.Fail(state.attempt, state.cause, state.pause, now), (attempt, cause, pause));
+
+    public void Park(string cause) => subscriber.Do(static (worker, state, now) => worker.Park(state.attempt, state.cause, now), (attempt, cause));
+
+    public void Cancel()
+    {
+        subscriber.Feeder?.ProbeAgain(this);
+
+        // Unlike Cancel, it does not throw what the application's callbacks throw.
+        _ = Source.CancelAsync();
+    }
+}
+
+/// <summary>A message or a gap on its way to a subscriber.</summary>
+/// <param name="Content">The object, the broadcast or the gap.</param>
+internal sealed record Incoming(object Content)
+{
+    public IActorRef? Sender { get; init; }
+
+    public string Topic { get; init; } = "";
+
+    public ObjectStamp Stamp { get; init; }
+
+    public string TraceParent { get; init; } = "";
+
+    /// <summary>Null outside a group.</summary>
+    public MemberLease? Lease { get; init; }
+
+    public static Incoming Of(TopicMessage message, (object Content, IActorRef? Sender) read) =>
+        new(read.Content) { Sender = read.Sender, Topic = message.Topic, Stamp = message.Stamp, TraceParent = message.TraceParent };
+}

@@ -1,0 +1,251 @@
+using Akka.Actor;
+using HyperToken.Overlay;
+using HyperToken.Overlay.Handlers;
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Wiring;
+
+namespace HyperToken.Handlers;
+
+/// <summary>
+/// Owns the <see cref="Worker"/> of one subscription, which the subclasses fill. It is a mailbox with a lock and not an actor, so the
+/// application takes its next message in its own thread, without waiting for another. Any thread may call it.
+/// </summary>
+internal abstract class Subscriber : IWorkerOutput
+{
+    private readonly Lock _lock = new();
+    private readonly Worker _worker;
+    private readonly ITimer _timer;
+    private readonly TaskCompletionSource<Exception?> _begun = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Queue<TaskCompletionSource> _waiting = [];
+    private CancellationTokenRegistration _peerStopped;
+    private Instant _armedAt = Instant.Never;
+    private volatile bool _isClosed;
+
+    protected Subscriber(HyperTokenPeer peer, SubscriptionKey key, SubscriberSetup setup)
+    {
+        (Peer, Key, Setup, _worker) = (peer, key, setup, new Worker(setup.Rules, this));
+        using (ExecutionContext.SuppressFlow())
+            _timer = TimeProvider.System.CreateTimer(_ => OnTimer(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>Changes the worker, under the lock.</summary>
+    public delegate void Change<in TState>(Worker worker, TState state, Instant now);
+
+    public HyperTokenPeer Peer { get; }
+
+    public SubscriptionKey Key { get; }
+
+    public SubscriberSetup Setup { get; }
+
+    /// <summary>Null unless the messages go to an actor.</summary>
+    public ActorFeeder? Feeder { get; set; }
+
+    public bool IsStopping => _worker.IsStopping;
+
+    /// <summary>Why the subscription could not begin, or null.</summary>
+    public Exception? Refusal { get; private set; }
+
+    protected int Count => _worker.Count;
+
+    public void Start()
+    {
+        Subscribe();
+        _peerStopped = Peer.Stopped.Register(Close);
+    }
+
+    /// <summary>Ends when the subscription misses nothing any more. In a cluster that takes until the node has joined.</summary>
+    public virtual async Task BegunAsync()
+    {
+        if (await _begun.Task.ConfigureAwait(false) is { } failure)
+            throw failure;
+    }
+
+    /// <summary>Begins nothing new, waits a moment for open confirmations, and ends the subscription.</summary>
+    public async Task StopAsync()
+    {
+        Stop();
+        await UnsubscribeAsync().ConfigureAwait(false);
+        Close();
+    }
+
+    /// <summary>Ends at once, because nobody takes the messages any more.</summary>
+    public void Abandon()
+    {
+        Close();
+        OnAbandoned();
+    }
+
+    public void Stop() => Do(static (worker, _, _) => worker.Stop(), 0);
+
+    /// <summary>Gives back all messages. Nothing more will come.</summary>
+    public void Close()
+    {
+        Do(static (worker, _, _) => worker.Close(), 0);
+        lock (_lock)
+        {
+            if (_isClosed)
+                return;
+
+            _isClosed = true;
+            while (_waiting.TryDequeue(out var waiting))
+                waiting.SetResult();
+        }
+
+        _timer.Dispose();
+        _peerStopped.Unregister();
+        _begun.TrySetResult(new PeerUnavailableException(
+            $"Subscription {Key} has ended before it began: the peer or the subscriber has stopped, or another subscriber has its name."));
+        OnClosed();
+    }
+
+    public void Withdraw(HostRef id) => Do(static (worker, id, _) => worker.Withdraw(id), id);
+
+    public void Do<TState>(Change<TState> change, TState state)
+    {
+        bool hasWork;
+        lock (_lock)
+        {
+            change(_worker, state, Peer.Extension.Clock.Now);
+            hasWork = EndChange();
+        }
+
+        if (hasWork)
+            Feeder?.Feed();
+    }
+
+    /// <summary>Returns the next message, or null if there is none at the moment.</summary>
+    /// <param name="passed">The message from which the application has gone on, or null.</param>
+    public Receipt? TryTake(Receipt? passed)
+    {
+        lock (_lock)
+            return Take(passed);
+    }
+
+    /// <summary>Waits for the next message. Returns null when the subscription has ended.</summary>
+    /// <inheritdoc cref="TryTake" path="/param"/>
+    public async ValueTask<Receipt?> TakeAsync(Receipt? passed)
+    {
+        for (; ; passed = null)
+        {
+            TaskCompletionSource waiting;
+            lock (_lock)
+            {
+                if (Take(passed) is var next && (next is not null || _isClosed))
+                    return next;
+
+                _waiting.Enqueue(waiting = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+            }
+
+            await waiting.Task.ConfigureAwait(false);
+        }
+    }
+
+    public abstract void Settle(Job job, Outcome outcome);
+
+    public virtual void OnRoom(int room)
+    {
+    }
+
+    /// <summary>A cancellation runs the application's code, which must not hold the lock.</summary>
+    void IWorkerOutput.Cancel(Attempt attempt) =>
+        ThreadPool.UnsafeQueueUserWorkItem(static receipt => receipt.Cancel(), (Receipt)attempt.Delivered.Target!, preferLocal: false);
+
+    protected abstract void Subscribe();
+
+    protected abstract Task UnsubscribeAsync();
+
+    protected abstract void OnAbandoned();
+
+    protected virtual void OnClosed()
+    {
+    }
+
+    protected void Add(Job job) => Do(static (worker, job, now) => worker.Add(job, now), job);
+
+    protected void OnBegun() => _begun.TrySetResult(null);
+
+    protected void OnRefused(Exception cause)
+    {
+        Refusal = cause;
+        _begun.TrySetResult(cause);
+        Close();
+    }
+
+    /// <summary>Lets the subscription begin with the answer to a request.</summary>
+    protected async Task BeginAsync(Task request)
+    {
+        try
+        {
+            await request.ConfigureAwait(false);
+            OnBegun();
+        }
+        catch (PeerUnavailableException)
+        {
+            Close();
+        }
+        catch (AskTimeoutException failure)
+        {
+            OnRefused(failure);
+            OnAbandoned();
+        }
+    }
+
+    private Receipt? Take(Receipt? passed)
+    {
+        var now = Peer.Extension.Clock.Now;
+        if (passed is not null)
+            _worker.Pass(passed.Attempt);
+
+        var attempt = _worker.Take(now);
+        var receipt = attempt is null ? null : new Receipt(this, attempt);
+        attempt?.Delivered = new HostRef(receipt);
+        EndChange();
+        return receipt;
+    }
+
+    /// <summary>Sets the timer, and wakes a reader if there is work. Returns whether there is.</summary>
+    private bool EndChange()
+    {
+        if (_worker.NextDeadline < _armedAt && !_isClosed)
+        {
+            _armedAt = _worker.NextDeadline;
+            var wait = Math.Ceiling((_armedAt - Peer.Extension.Clock.Now).TotalMilliseconds);
+            _timer.Change(TimeSpan.FromMilliseconds(Math.Clamp(wait, 0, int.MaxValue)), Timeout.InfiniteTimeSpan);
+        }
+
+        if (_worker.HasWork && _waiting.TryDequeue(out var waiting))
+            waiting.SetResult();
+
+        return _worker.HasWork;
+    }
+
+    private void OnTimer() => Do(static (worker, self, now) =>
+    {
+        self._armedAt = Instant.Never;
+        worker.Advance(now);
+    }, this);
+}
+
+/// <summary>The application's wishes for one <see cref="Subscriber"/>.</summary>
+/// <param name="Rules">How it takes its messages.</param>
+/// <param name="Window">How many messages may wait for it or be unconfirmed, outside a group.</param>
+internal sealed record SubscriberSetup(HandlerRules Rules, int Window)
+{
+    /// <summary>The key of all messages that come in one strict order.</summary>
+    private static readonly object OnlyKey = new();
+
+    public SubscriptionStart Start { get; init; }
+
+    /// <summary>Returns the key by which an object is ordered. Null if there are no keys.</summary>
+    public Func<object, object?>? OrderBy { get; init; }
+
+    /// <summary>Whether no message may overtake another, not even one that has failed.</summary>
+    public bool IsStrict { get; init; }
+
+    public static SubscriberSetup OfActor(LogSettings settings) => new(HandlerRules.OfActor(settings), settings.SubscriberWindow);
+
+    /// <summary>The key of a gap, or of an object.</summary>
+    public object? KeyOf(object content) => IsStrict ? OnlyKey : OrderBy?.Invoke(content);
+
+    public TimeSpan AgoBy(TimeProvider calendar) => calendar.GetUtcNow() - Start.Time ?? TimeSpan.Zero;
+}

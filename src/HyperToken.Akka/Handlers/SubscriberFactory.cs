@@ -1,0 +1,104 @@
+using HyperToken.Overlay.Handlers;
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Topics;
+using HyperToken.Topics;
+
+namespace HyperToken.Handlers;
+
+/// <summary>Checks the options of a subscription, and makes the subscribers that they ask for.</summary>
+internal sealed class SubscriberFactory<T>
+{
+    private const int MaxConcurrency = 1024;
+
+    private readonly HyperTokenTopics _topics;
+    private readonly string _topic;
+    private readonly SubscriptionOptions<T> _options;
+
+    /// <exception cref="ArgumentException">The topic or an option is out of range.</exception>
+    public SubscriberFactory(HyperTokenTopics topics, string topic, SubscriptionOptions<T> options)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(topic);
+        ArgumentNullException.ThrowIfNull(options);
+        (_topics, _topic, _options) = (topics, topic, options);
+        if (options is { Name: not null, Group: not null })
+            throw new ArgumentException("A subscription has a name or a group, and not both.", nameof(options));
+        if (!TopicPattern.IsValid(topic) && topic.Split('.').Any(word => word is "*" or ">"))
+            throw new ArgumentException($"'{topic}' is no pattern. A pattern has {TopicPattern.Form}.", nameof(topic));
+        if (!IsPlain)
+            NamedSubscriber.CheckName(LoggedName, nameof(topic));
+        if ((options.Name ?? options.Group) is { } name)
+            NamedSubscriber.CheckName(name, options.Name is null ? nameof(options.Group) : nameof(options.Name));
+
+        CheckRange(options.Concurrency, 1, MaxConcurrency, nameof(options.Concurrency));
+        CheckRange(options.MaxAttempts ?? 1, 1, int.MaxValue, nameof(options.MaxAttempts));
+        CheckRange(options.BufferSize, 1, int.MaxValue, nameof(options.BufferSize));
+        CheckRange(options.Backoff, TimeSpan.FromMilliseconds(1), Outcome.MaxPause, nameof(options.Backoff));
+        CheckRange(options.MaxBackoff, TimeSpan.FromMilliseconds(1), Outcome.MaxPause, nameof(options.MaxBackoff));
+        if (options.Timeout is { } timeout && timeout != Timeout.InfiniteTimeSpan)
+            CheckRange(timeout, TimeSpan.FromMilliseconds(1), TimeSpan.FromDays(365), nameof(options.Timeout));
+    }
+
+    private bool IsPlain => !_options.KeepsPlace && _options.Start.Time is null;
+
+    private string LoggedName => LoggedTopic.HasWildcard(_topic) ? LoggedTopic.OfPattern(_topic) : _topic;
+
+    /// <param name="runsSideBySide">Whether handlers run side by side. A loop takes one message after the other, whatever it does then.</param>
+    public Subscriber Create(bool runsSideBySide)
+    {
+        var (peer, handle, setup) = (_topics.Peer, _topics.Handle, SetupOf(runsSideBySide));
+        var plain = new Registration(LoggedTopic.HasWildcard(_topic) ? RegistrationKind.Pattern : RegistrationKind.Topic, _topic);
+        return _options switch
+        {
+            { Group: { } group } => new GroupMember(peer, handle, new SubscriptionKey(LoggedName, group) { IsGroup = true }, setup),
+            { Name: { } name } => new NamedSubscriber(peer, handle, new SubscriptionKey(LoggedName, name), setup),
+            _ when IsPlain => new PlainSubscriber(peer, handle, plain, setup with { Window = _options.BufferSize }),
+            _ => new NamedSubscriber(peer, handle, new SubscriptionKey(LoggedName, $"unnamed-{Guid.NewGuid():N}") { IsTransient = true }, setup),
+        };
+    }
+
+    private static void CheckRange<TValue>(TValue value, TValue min, TValue max, string option)
+        where TValue : IComparable<TValue>
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(value, min, option);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(value, max, option);
+    }
+
+    private SubscriberSetup SetupOf(bool runsSideBySide)
+    {
+        var settings = _topics.Peer.Log.Settings;
+        var timeout = _options.Timeout ?? (_options.KeepsPlace ? settings.ConfirmTimeout : Timeout.InfiniteTimeSpan);
+        var rules = new HandlerRules
+        {
+            MaxRunning = runsSideBySide ? _options.Concurrency : 1,
+            MaxUnconfirmed = _options.Concurrency,
+            NeedsOrder = _options.OrderBy is not null,
+            MaxAttempts = _options.MaxAttempts ?? int.MaxValue,
+            Backoff = _options.Backoff,
+            MaxBackoff = _options.MaxBackoff,
+            Timeout = timeout == Timeout.InfiniteTimeSpan ? null : timeout,
+        };
+
+        // With keys it reads far ahead, so that many messages of one key hold up no other key.
+        var window = _options.OrderBy is null ? Math.Max(settings.SubscriberWindow, 2 * _options.Concurrency) : DeliveryWindow.MaxOpen;
+        return new SubscriberSetup(rules, window)
+        {
+            Start = _options.Start,
+            OrderBy = _options.OrderBy is null ? null : KeyOf,
+            IsStrict = _options is { Concurrency: 1, OrderBy: null, Group: null },
+        };
+    }
+
+    private object? KeyOf(object content)
+    {
+        try
+        {
+            return content is T message ? _options.OrderBy!(message) : null;
+        }
+        catch (Exception failure)
+        {
+            _topics.Peer.Extension.Limits.WarnOf(
+                $"key {_topic}", $"OrderBy has failed on a message of '{_topic}', which therefore waits for all earlier ones: {failure}");
+            return QueuedJob.UnknownKey;
+        }
+    }
+}

@@ -1,0 +1,55 @@
+using Akka.Streams;
+using Akka.Streams.Stage;
+
+namespace HyperToken.Handlers;
+
+/// <summary>Takes a message from a named subscriber whenever the stream asks for one.</summary>
+internal sealed class SubscriberSource<T>(Func<NamedSubscriber> create, Action<SubscriptionGap> onGap)
+    : GraphStageWithMaterializedValue<SourceShape<Confirmable<T>>, NamedSubscriber>
+{
+    public override SourceShape<Confirmable<T>> Shape { get; } = new(new Outlet<Confirmable<T>>("messages"));
+
+    public override ILogicAndMaterializedValue<NamedSubscriber> CreateLogicAndMaterializedValue(Attributes inheritedAttributes)
+    {
+        var subscriber = create();
+        subscriber.Start();
+        return new LogicAndMaterializedValue<NamedSubscriber>(new Logic(Shape, subscriber, new MessageReader<T>(subscriber, onGap)), subscriber);
+    }
+
+    private sealed class Logic : OutGraphStageLogic
+    {
+        private readonly Outlet<Confirmable<T>> _out;
+        private readonly Subscriber _subscriber;
+        private readonly MessageReader<T> _reader;
+        private readonly Action<Task<Confirmable<T>?>> _onRead;
+
+        public Logic(SourceShape<Confirmable<T>> shape, Subscriber subscriber, MessageReader<T> reader)
+            : base(shape)
+        {
+            (_out, _subscriber, _reader) = (shape.Outlet, subscriber, reader);
+            _onRead = GetAsyncCallback<Task<Confirmable<T>?>>(read => OnRead(read.GetAwaiter().GetResult()));
+            SetHandler(_out, this);
+        }
+
+        public override void OnPull()
+        {
+            var next = _reader.NextAsync();
+            if (next.IsCompletedSuccessfully)
+                OnRead(next.Result);
+            else
+                next.AsTask().ContinueWith(_onRead, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        }
+
+        public override void PostStop() => _subscriber.Abandon();
+
+        private void OnRead(Confirmable<T>? message)
+        {
+            if (message is not null)
+                Push(_out, message);
+            else if (_subscriber.Refusal is { } refusal)
+                FailStage(refusal);
+            else
+                CompleteStage();
+        }
+    }
+}

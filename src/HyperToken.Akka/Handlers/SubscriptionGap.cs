@@ -1,0 +1,42 @@
+using Akka.Actor;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Topics;
+using HyperToken.Topics;
+
+namespace HyperToken;
+
+/// <summary>
+/// A subscription has missed messages that no peer keeps any more, that it cannot read, or that it had no room for. It goes on. A gap
+/// needs no confirmation, and may be reported again after a crash. Without a count it says that messages <i>may</i> be lost, for example
+/// the last ones of a publisher that has ended while no node heard it.
+/// </summary>
+/// <param name="Topic">The subscription's topic, or empty for a peer's handler.</param>
+/// <param name="Name">The name of the subscription or the group, or empty if it has none.</param>
+/// <param name="Publisher">The peer that published them, if that is known.</param>
+/// <param name="Count">Their number, if that is known. It includes those of other topics, because nobody knows their topics any more.</param>
+public sealed record SubscriptionGap(string Topic, string Name, PeerId? Publisher, long? Count) : INoSerializationVerificationNeeded
+{
+    /// <summary>Whether the message has arrived, but no serializer of this node can read it.</summary>
+    public bool IsUnreadable { get; init; }
+
+    /// <summary>The <see cref="Confirmable.Id"/> of a message that cannot be read, if that is known.</summary>
+    public string? MessageId { get; init; }
+
+    /// <summary>The name of its type, as its publisher has written it, if that is known.</summary>
+    public string? MessageType { get; init; }
+
+    /// <summary>Leaves out the id and the type, because the same gap lacks them when it is reported again after a crash.</summary>
+    public bool Equals(SubscriptionGap? other) =>
+        (Topic, Name, Publisher, Count, IsUnreadable) == (other?.Topic, other?.Name, other?.Publisher, other?.Count, other?.IsUnreadable);
+
+    /// <inheritdoc />
+    public override int GetHashCode() => HashCode.Combine(Topic, Name, Publisher, Count, IsUnreadable);
+
+    internal static SubscriptionGap Of(SubscriptionKey key, LogGap gap) => new(key.ShownTopic, key.Name, gap.Publisher, gap.Count)
+    {
+        IsUnreadable = gap.IsUnreadable,
+        MessageId = gap.Message is null ? null : ObjectStamp.Of(gap.Message, arrivedAt: default).ToString(),
+        MessageType = gap.Message is not null && TopicMessage.TryRead(gap.Message) is { } message ? ObjectTypes.FindName(message) : null,
+    };
+}

@@ -1,0 +1,58 @@
+using HyperToken.Overlay;
+using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Topics;
+
+/// <summary>A message that is parked, or that has failed and will come again. Its content is at hand only while its subscription runs.</summary>
+public sealed record FailedDelivery
+{
+    /// <summary>Its <see cref="Confirmable.Id"/>.</summary>
+    public required string Id { get; init; }
+
+    /// <summary>The number of attempts that have failed.</summary>
+    public int Attempts { get; init; }
+
+    /// <summary>The reason of the last failure.</summary>
+    public string Cause { get; init; } = "";
+
+    /// <summary>Whether it waits for an operator.</summary>
+    public bool IsParked { get; init; }
+
+    /// <summary>The topic that it was published to, or null.</summary>
+    public string? Topic { get; init; }
+
+    /// <summary>The time by its publisher's clock, or null.</summary>
+    public DateTimeOffset? PublishedAt { get; init; }
+
+    /// <summary>The name of the object's type, as its publisher has written it, or null.</summary>
+    public string? MessageType { get; init; }
+
+    /// <summary>The object, or null if it is too long for <see cref="Content"/> or this node cannot read it.</summary>
+    public object? Message { get; init; }
+
+    /// <summary>The first 16 KiB of the bytes that its serializer has written. The subscription keeps them all.</summary>
+    public ReadOnlyMemory<byte> Content { get; init; }
+
+    /// <summary>The number of all those bytes.</summary>
+    public int ContentLength { get; init; }
+
+    internal static FailedDelivery Of(FailedMessage failed, TopicReader? reader)
+    {
+        var message = failed.Payload.IsEmpty ? null : TopicMessage.TryRead(failed.Payload.Span);
+        var isObject = message is { Topic.Length: > 0 };
+        return new FailedDelivery
+        {
+            Id = ObjectStamp.Format(failed.Id),
+            Attempts = failed.Attempts,
+            Cause = failed.Cause,
+            IsParked = failed.IsParked,
+            Topic = isObject ? message!.Topic : null,
+            PublishedAt = message is null ? null : new ObjectStamp(failed.Id, new Instant(failed.PublishedAt)).Time,
+            MessageType = isObject ? ObjectTypes.FindName(message!) : null,
+            Message = isObject && message!.Content.Length == failed.ContentBytes ? reader?.Read(message)?.Content : null,
+            Content = message?.Content ?? default,
+            ContentLength = failed.ContentBytes,
+        };
+    }
+}

@@ -1,0 +1,35 @@
+using HyperToken.Overlay.Topics;
+
+namespace HyperToken.Topics;
+
+/// <summary>Names a named subscription or a group for a <see cref="SubscriptionAdmin"/>.</summary>
+public sealed record SubscriptionId
+{
+    private SubscriptionId(string topic, string name)
+    {
+        ArgumentNullException.ThrowIfNull(topic);
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        (Topic, Name, IsPattern) = (topic, name, LoggedTopic.HasWildcard(topic));
+    }
+
+    /// <summary>The topic or the pattern; empty for a peer's broadcasts.</summary>
+    public string Topic { get; }
+
+    /// <summary>The name of the subscription or the group.</summary>
+    public string Name { get; }
+
+    /// <summary>Whether it is a group.</summary>
+    public bool IsGroup { get; private init; }
+
+    /// <summary>Whether the topic is a pattern. <c>SubscribeNamed</c> and <c>SubscribeGroup</c> take any name as a single topic.</summary>
+    public bool IsPattern { get; init; }
+
+    /// <summary>The name of the node that a named subscription belongs to. Null means this one, or a group.</summary>
+    public string? Node { get; init; }
+
+    /// <summary>Names a group.</summary>
+    public static SubscriptionId Group(string topic, string group) => new(topic, group) { IsGroup = true };
+
+    /// <summary>Names a named subscription of this node. Set <see cref="Node"/> for another one's.</summary>
+    public static SubscriptionId Named(string topic, string name) => new(topic, name);
+}

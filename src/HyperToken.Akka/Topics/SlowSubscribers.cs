@@ -1,0 +1,90 @@
+using System.Collections.Concurrent;
+using Akka.Actor;
+using HyperToken.Overlay;
+using HyperToken.Overlay.Wiring;
+
+namespace HyperToken.Topics;
+
+/// <summary>Warns of plain subscribers that cannot keep up with their topic, and counts what they drop. Any thread may read it.</summary>
+internal sealed class SlowSubscribers(HyperTokenExtension extension)
+{
+    /// <summary>Counting a mailbox takes a lock. The number is prime, so that topics that take turns all get theirs.</summary>
+    private const int SampleEvery = 61;
+
+    private const int LongMailbox = 200;
+    private const int MaxWatched = 64;
+
+    /// <summary>A mailbox that is longer after this time holds more than a burst.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+
+    private readonly ConcurrentDictionary<ActorRefWithCell, Sample> _watched = new();
+    private long _deliveries;
+    private long _dropped;
+
+    /// <summary>The objects that loops, sources and handlers without a name have dropped.</summary>
+    public long Dropped => Interlocked.Read(ref _dropped);
+
+    /// <summary>For each topic with a slow actor, the length of the longest mailbox.</summary>
+    public IReadOnlyList<KeyValuePair<string, long>> Mailboxes =>
+    [
+        .. _watched.Where(each => each.Value.IsSlow).GroupBy(
+            each => each.Value.Topic,
+            (topic, actors) => KeyValuePair.Create(topic, (long)actors.Max(each => each.Key.Underlying.NumberOfMessages))),
+    ];
+
+    /// <summary>Looks at the mailboxes of an object's receivers now and then. Only the topics' actor calls it.</summary>
+    public void OnDelivered(string topic, ReadOnlySpan<HostRef> receivers)
+    {
+        if (++_deliveries % SampleEvery != 0)
+            return;
+
+        foreach (var receiver in receivers)
+        {
+            if (receiver.Target is ActorRefWithCell actor)
+                Check(actor, topic, actor.Underlying.NumberOfMessages);
+        }
+    }
+
+    public void OnStopped(IActorRef actor) => _ = actor is ActorRefWithCell local && _watched.TryRemove(local, out _);
+
+    public void OnDropped(string topic, int bufferSize)
+    {
+        Interlocked.Increment(ref _dropped);
+        extension.Limits.WarnOf(
+            nameof(OnDropped),
+            $"A reader of '{topic}' is too slow, and drops objects: {bufferSize} wait for it. Give it a Name, so that they wait in the log.");
+    }
+
+    public void OnGivenUp(string topic, string cause)
+    {
+        Interlocked.Increment(ref _dropped);
+        extension.Limits.WarnOf(nameof(OnGivenUp), $"A reader of '{topic}' drops an object, because only a Name or a Group can park one. {cause}");
+    }
+
+    private void Check(ActorRefWithCell actor, string topic, int length)
+    {
+        var now = extension.Clock.Now;
+        if (length < LongMailbox)
+        {
+            _watched.TryRemove(actor, out _);
+        }
+        else if (!_watched.TryGetValue(actor, out var before))
+        {
+            if (_watched.Count < MaxWatched)
+                _watched[actor] = new Sample(topic, length, now, IsSlow: false);
+        }
+        else if (now - before.At >= Patience)
+        {
+            _watched[actor] = new Sample(topic, length, now, before.IsSlow || length > before.Length);
+            if (length > before.Length)
+                Warn(actor, topic, length);
+        }
+    }
+
+    private void Warn(IActorRef actor, string topic, int length) => extension.Limits.WarnOf(
+        nameof(SlowSubscribers),
+        $"{actor.Path} cannot keep up with topic '{topic}': its mailbox has grown to {length} messages, and has no limit. " +
+        "Speed it up, or use a named subscription or ReadAsync, which are bounded.");
+
+    private sealed record Sample(string Topic, int Length, Instant At, bool IsSlow);
+}

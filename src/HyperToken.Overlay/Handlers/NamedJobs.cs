@@ -1,0 +1,30 @@
+using System.Runtime.CompilerServices;
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Wiring;
+
+namespace HyperToken.Overlay.Handlers;
+
+/// <summary>Translates between the signals of a named subscription and the jobs of its subscriber's <see cref="Worker"/>.</summary>
+internal static class NamedJobs
+{
+    /// <summary>Makes the job of a message. If the subscriber cannot read that, it gets a notice with the same id instead.</summary>
+    public static Job Of(MessageDelivered delivered, HostRef content, object? key, Instant now) => new(new HostRef(delivered.Delivery), content)
+    {
+        Key = key,
+        IsMarked = delivered.MayBeRepeated,
+        Failures = delivered.Failures,
+        NotBefore = delivered.Pause > TimeSpan.Zero ? now + delivered.Pause : Instant.Zero,
+    };
+
+    /// <summary>Names the notice of a gap. Two gaps may be equal, so the box tells them apart.</summary>
+    public static HostRef IdOf(GapFound found) => new(new StrongBox<LogGap>(found.Gap));
+
+    /// <summary>Returns the signal that tells the subscription of an outcome, or null if it needs none.</summary>
+    public static NodeSignal? SignalOf(SubscriptionKey key, Job job, Outcome outcome) => (job.Id.Target, outcome.Kind) switch
+    {
+        (long delivery, OutcomeKind.Confirmed) when job.IsNotice => new DeliverySettled(key, delivery, Outcome.Unreadable),
+        (long delivery, _) => new DeliverySettled(key, delivery, outcome),
+        (StrongBox<LogGap> { Value: { } gap }, OutcomeKind.Confirmed) => new GapHeard(key, gap),
+        _ => null,
+    };
+}

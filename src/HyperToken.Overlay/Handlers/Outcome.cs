@@ -1,0 +1,47 @@
+namespace HyperToken.Overlay.Handlers;
+
+/// <summary>What has become of a message that a subscriber was offered.</summary>
+internal readonly record struct Outcome(OutcomeKind Kind)
+{
+    public const int MaxCauseLength = 200;
+
+    /// <summary>The longest pause before another attempt.</summary>
+    public static readonly TimeSpan MaxPause = TimeSpan.FromDays(1);
+
+    public static Outcome Confirmed => new(OutcomeKind.Confirmed);
+
+    public static Outcome Returned => new(OutcomeKind.Returned);
+
+    public static Outcome Abandoned => new(OutcomeKind.Abandoned);
+
+    public static Outcome Unreadable => new(OutcomeKind.Unreadable);
+
+    /// <summary>The reason for the operator, or empty. It is cut, because cursors keep it.</summary>
+    public string Cause
+    {
+        get => field ?? "";
+        init => field = value.Length <= MaxCauseLength ? value : value[..(MaxCauseLength - (char.IsLowSurrogate(value[MaxCauseLength]) ? 1 : 0))];
+    }
+
+    /// <summary>The time before the next attempt.</summary>
+    public TimeSpan Pause { get; init => field = value < MaxPause ? value : MaxPause; }
+}
+
+internal enum OutcomeKind
+{
+    Confirmed,
+
+    /// <summary>It comes back, and the subscriber has never seen it.</summary>
+    Returned,
+
+    /// <summary>It comes back, and the subscriber may have handled it.</summary>
+    Abandoned,
+
+    /// <summary>An attempt has failed, and another one follows after the pause. A late confirmation still counts.</summary>
+    Failed,
+
+    /// <summary>An attempt has failed, and no other follows until an operator asks for one.</summary>
+    Parked,
+
+    Unreadable,
+}

@@ -1,0 +1,301 @@
+using System.Numerics;
+using HyperToken.Overlay.Wiring;
+
+namespace HyperToken.Overlay.Handlers;
+
+/// <summary>
+/// Stands between one subscriber and its named subscription, its group or its topic. Messages wait here and not in a mailbox, so they can
+/// still be withdrawn or go to another member, and their time-out begins only when the subscriber takes them.
+/// </summary>
+internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
+{
+    /// <summary>A group's message that has waited here for so long goes back, because another member may be idle.</summary>
+    public static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(250);
+
+    private const int MaxPrefetch = 512;
+
+    /// <summary>A member asks for as many messages in advance as it handles in this time, so it never waits for the network.</summary>
+    private static readonly TimeSpan PrefetchTime = TimeSpan.FromMilliseconds(100);
+
+    private readonly JobQueue<Job> _queue = new();
+    private readonly Dictionary<HostRef, Job> _jobs = [];
+
+    /// <summary>The attempts that are open or running, oldest first.</summary>
+    private readonly List<Attempt> _attempts = [];
+    private (int Open, int Running, int Held, int Cancelled) _counts;
+    private TimeSpan? _usualTime;
+    private Instant _checkAt = Instant.Never;
+    private bool _isStuck;
+    private int _room = 1;
+
+    public Instant NextDeadline => Instant.Min(_checkAt, _queue.NextDeadline);
+
+    /// <summary>The number of messages that wait or are unconfirmed.</summary>
+    public int Count => _jobs.Count;
+
+    public bool IsStopping { get; private set; }
+
+    /// <summary>Whether a subscriber that waits should call <see cref="Take"/>.</summary>
+    public bool HasWork => HasRoom && (_queue.HasReady || _isStuck);
+
+    private bool HasRoom => _counts.Running < rules.MaxRunning && _counts.Open < rules.MaxUnconfirmed;
+
+    public void Add(Job job, Instant now)
+    {
+        if (IsStopping || (rules.NeedsOrder && job is { IsShared: true, IsOrdered: false }))
+        {
+            const string Refusal = "it asks for an order by key, which the group's dispatcher does not keep. " +
+                "That node runs an earlier version, or its own member has no OrderBy";
+            output.Settle(job, IsStopping ? Outcome.Returned : Outcome.Returned with { Cause = Refusal, Pause = MaxWait });
+            return;
+        }
+
+        (_jobs[job.Id], job.AddedAt) = (job, now);
+        _queue.Add(job);
+        _queue.Advance(now);
+        if (job.MayMove)
+            CheckBy(now + MaxWait);
+    }
+
+    /// <summary>Begins the next attempt. Returns null if no message is ready, or if the subscriber has enough.</summary>
+    public Attempt? Take(Instant now)
+    {
+        _isStuck &= !HasRoom;
+        var attempt = HasRoom && _queue.Take() is { } job ? job.Latest = new Attempt(job, now) : null;
+        if (attempt?.Job.IsNotice == true)
+        {
+            (attempt.IsOpen, attempt.IsRunning) = (false, false);
+            Finish(attempt.Job, Outcome.Confirmed);
+        }
+        else if (attempt is not null)
+        {
+            _attempts.Add(attempt);
+            Tally(attempt, 1);
+            CheckBy(DueAt(attempt));
+        }
+
+        ReportRoom();
+        return attempt;
+    }
+
+    /// <summary>Notes that the subscriber has gone on from a message. It may still confirm it.</summary>
+    public void Pass(Attempt attempt)
+    {
+        if (!attempt.IsRunning)
+            return;
+
+        Change(attempt, attempt.IsOpen, isRunning: false);
+        if (attempt is { IsOpen: false, Job.Place: JobPlace.Taken })
+            TryAgain(attempt.Job);
+
+        ReportRoom();
+    }
+
+    /// <summary>Lets the time-out begin again.</summary>
+    public static void Extend(Attempt attempt, Instant now) => attempt.Since = now;
+
+    /// <summary>It counts even after a failure or a time-out, and then withdraws the repetition.</summary>
+    public void Confirm(Attempt attempt, Instant now)
+    {
+        if (attempt.Job.IsConfirmed)
+            return;
+
+        attempt.Job.IsConfirmed = true;
+        if (attempt.IsOpen)
+        {
+            // Behind a router or a stash, later messages have only waited so far.
+            for (var later = _attempts.Count - 1; _counts.Held > 0 && _attempts[later] != attempt; later--)
+                Extend(_attempts[later], now);
+
+            var taken = TimeSpan.FromTicks(Math.Min((now - attempt.TakenAt).Ticks, 2 * PrefetchTime.Ticks));
+            _usualTime = (((_usualTime ?? taken) * 7) + taken) / 8;
+            Change(attempt, isOpen: false, attempt.IsRunning);
+        }
+
+        Finish(attempt.Job, Outcome.Confirmed);
+    }
+
+    /// <param name="attempt">The attempt.</param>
+    /// <param name="cause">The reason for the operator.</param>
+    /// <param name="pause">The time before the next attempt, or null for the back-off.</param>
+    /// <param name="now">The time.</param>
+    public void Fail(Attempt attempt, string cause, TimeSpan? pause, Instant now) => End(attempt, now, attempt.Number >= rules.MaxAttempts
+        ? new Outcome(OutcomeKind.Parked) { Cause = cause }
+        : new Outcome(OutcomeKind.Failed) { Cause = cause, Pause = pause ?? rules.BackoffAfter(attempt.Number) });
+
+    public void Park(Attempt attempt, string cause, Instant now) => End(attempt, now, new Outcome(OutcomeKind.Parked) { Cause = cause });
+
+    /// <summary>Fails the messages that the subscriber has gone on from without a confirmation, because it has forgotten them.</summary>
+    public void FailHeld(string cause, Instant now)
+    {
+        foreach (var attempt in _attempts.FindAll(each => !each.IsRunning))
+            Fail(attempt, cause, pause: null, now);
+    }
+
+    /// <summary>Forgets a message that somebody else has confirmed, taken over or skipped.</summary>
+    public void Withdraw(HostRef id)
+    {
+        if (_jobs.TryGetValue(id, out var job))
+            Finish(job, outcome: null);
+    }
+
+    /// <summary>Ends the pause of a message that has failed.</summary>
+    public void Hurry(HostRef id)
+    {
+        if (_jobs.TryGetValue(id, out var job))
+            _queue.Hurry(job);
+    }
+
+    /// <summary>Gives back the messages that wait. The subscriber may still finish those that it has.</summary>
+    public void Stop()
+    {
+        IsStopping = true;
+        GiveBack(static job => job.Latest is not ({ IsOpen: true } or { IsRunning: true }));
+    }
+
+    /// <summary>Gives back all messages.</summary>
+    public void Close()
+    {
+        IsStopping = true;
+        GiveBack(static _ => true);
+    }
+
+    public void Advance(Instant now)
+    {
+        _queue.Advance(now);
+        if (now < _checkAt)
+            return;
+
+        _checkAt = Instant.Never;
+        foreach (var attempt in _attempts.FindAll(each => DueAt(each) <= now && (each.IsOpen || each.IsCancelled)))
+            OnOverdue(attempt, now);
+        foreach (var attempt in _attempts.Where(each => each.IsOpen || each.IsCancelled))
+            CheckBy(DueAt(attempt));
+
+        var returnAt = _jobs.Values.Where(IsMovable).Select(job => job.AddedAt + MaxWait).DefaultIfEmpty(Instant.Never).Min();
+        if (returnAt > now)
+        {
+            CheckBy(returnAt);
+            return;
+        }
+
+        _isStuck = true;
+        GiveBack(IsMovable);
+    }
+
+    private static bool IsMovable(Job job) => job is { MayMove: true, Latest: null };
+
+    private Instant DueAt(Attempt attempt) => rules.Timeout is { } timeout ? attempt.Since + timeout : Instant.Never;
+
+    private void CheckBy(Instant time) => _checkAt = Instant.Min(_checkAt, time);
+
+    private void OnOverdue(Attempt attempt, Instant now)
+    {
+        Extend(attempt, now);
+        Cancel(attempt);
+        Fail(attempt, FormattableString.Invariant($"It was not confirmed within {rules.Timeout!.Value.TotalSeconds} s."), pause: null, now);
+    }
+
+    private void End(Attempt attempt, Instant now, Outcome outcome)
+    {
+        if (!attempt.IsOpen)
+            return;
+
+        var job = attempt.Job;
+        job.Failures++;
+        Change(attempt, isOpen: false, attempt.IsRunning);
+        if (job.IsShared || outcome.Kind == OutcomeKind.Parked)
+        {
+            Finish(job, outcome);
+            return;
+        }
+
+        output.Settle(job, outcome);
+        job.NotBefore = now + outcome.Pause;
+
+        // While the subscriber is still at it, another attempt would run beside this one.
+        if (!attempt.IsRunning)
+            TryAgain(job);
+    }
+
+    private void TryAgain(Job job)
+    {
+        if (IsStopping)
+            Finish(job, Outcome.Abandoned);
+        else
+            _queue.PutBack(job, job.NotBefore);
+    }
+
+    private void GiveBack(Func<Job, bool> which)
+    {
+        foreach (var job in _jobs.Values.Where(which).OrderByDescending(job => job.Order).ToArray())
+            Finish(job, job.Latest is null ? Outcome.Returned : Outcome.Abandoned);
+    }
+
+    private void Finish(Job job, Outcome? outcome)
+    {
+        if (job.Latest is { IsOpen: true } latest)
+        {
+            Cancel(latest);
+            Change(latest, isOpen: false, latest.IsRunning);
+        }
+
+        if (job.Place != JobPlace.Finished)
+            _jobs.Remove(job.Id);
+
+        _queue.Finish(job);
+
+        // The dispatcher must know of less room first, or it would fill the place that the outcome frees.
+        ReportRoom();
+        if (outcome is { } known)
+            output.Settle(job, known);
+    }
+
+    private void Cancel(Attempt attempt)
+    {
+        Tally(attempt, -1);
+        attempt.IsCancelled = true;
+        Tally(attempt, 1);
+        output.Cancel(attempt);
+    }
+
+    private void Change(Attempt attempt, bool isOpen, bool isRunning)
+    {
+        Tally(attempt, -1);
+        (attempt.IsOpen, attempt.IsRunning) = (isOpen, isRunning);
+        Tally(attempt, 1);
+        if (!isOpen && !isRunning)
+            _attempts.Remove(attempt);
+    }
+
+    private void Tally(Attempt attempt, int step)
+    {
+        _counts.Open += attempt.IsOpen ? step : 0;
+        _counts.Running += attempt.IsRunning ? step : 0;
+        _counts.Held += attempt is { IsOpen: true, IsRunning: false } ? step : 0;
+        _counts.Cancelled += attempt is { IsCancelled: true, IsRunning: true } ? step : 0;
+    }
+
+    private void ReportRoom()
+    {
+        // Powers of two change rarely, and each change costs a message.
+        var free = rules.MaxRunning - _counts.Cancelled;
+        var wanted = _usualTime is { } usual ? Math.Min(free * PrefetchTime.Ticks / Math.Max(1, usual.Ticks), MaxPrefetch) : 0;
+        var prefetch = wanted == 0 ? 0 : 1 << BitOperations.Log2((ulong)wanted);
+        var room = IsStopping ? 0 : _isStuck ? _counts.Open : Math.Min(rules.MaxUnconfirmed, _counts.Held + free) + prefetch;
+        if (room != _room)
+            output.OnRoom(_room = room);
+    }
+}
+
+/// <summary>Hears what a <see cref="Worker"/> decides. No call may enter the worker again.</summary>
+internal interface IWorkerOutput
+{
+    void Settle(Job job, Outcome outcome);
+
+    /// <summary>Asks the subscriber to give an attempt up. The call is repeated after each time-out for which that goes on running.</summary>
+    void Cancel(Attempt attempt);
+
+    /// <summary>Says how many of a group's messages the subscriber wants to have at once. It begins with one.</summary>
+    void OnRoom(int room);
+}

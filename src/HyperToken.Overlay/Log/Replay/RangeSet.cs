@@ -1,0 +1,78 @@
+namespace HyperToken.Overlay.Log;
+
+/// <summary>A set of the numbers of one stream, as sorted ranges that do not touch.</summary>
+internal sealed class RangeSet
+{
+    private readonly List<(ulong First, ulong Last)> _ranges = [];
+
+    public IReadOnlyList<(ulong First, ulong Last)> Ranges => _ranges;
+
+    public bool IsEmpty => _ranges.Count == 0;
+
+    /// <summary>The lowest number, or the highest possible one if the set is empty.</summary>
+    public ulong First => IsEmpty ? ulong.MaxValue : _ranges[0].First;
+
+    /// <summary>The first and the last number of each range, as a cursor keeps them.</summary>
+    public IEnumerable<ulong> Bounds => _ranges.SelectMany(range => (ulong[])[range.First, range.Last]);
+
+    /// <summary>Whether a cursor's numbers are <see cref="Bounds"/>.</summary>
+    public static bool AreBounds(IReadOnlyList<ulong> bounds) =>
+        bounds.Count % 2 == 0 && bounds.All(number => number is > 0 and <= long.MaxValue) && bounds.Zip(bounds.Skip(1)).All(pair => pair.First <= pair.Second);
+
+    public static RangeSet Of(IEnumerable<ulong> bounds)
+    {
+        var set = new RangeSet();
+        foreach (var range in bounds.Chunk(2))
+            set.Add(range[0], range[1]);
+
+        return set;
+    }
+
+    /// <summary>Returns null if the set lacks the number.</summary>
+    public ulong? EndOfRangeWith(ulong number) => Overlaps(number, number) ? _ranges[IndexOf(number)].Last : null;
+
+    public bool Overlaps(ulong first, ulong last) => IndexOf(first) is var index && index < _ranges.Count && _ranges[index].First <= last;
+
+    public void Add(ulong first, ulong last)
+    {
+        if (first > last)
+            return;
+
+        var (from, to) = (IndexOf(first - 1), IndexOf(first - 1));
+        for (; to < _ranges.Count && _ranges[to].First - 1 <= last; to++)
+            (first, last) = (Math.Min(first, _ranges[to].First), Math.Max(last, _ranges[to].Last));
+
+        _ranges.RemoveRange(from, to - from);
+        _ranges.Insert(from, (first, last));
+    }
+
+    public void Remove(ulong first, ulong last)
+    {
+        var (from, to) = (IndexOf(first), IndexOf(first));
+        while (to < _ranges.Count && _ranges[to].First <= last)
+            to++;
+
+        if (to == from)
+            return;
+
+        var (lowest, highest) = (_ranges[from].First, _ranges[to - 1].Last);
+        _ranges.RemoveRange(from, to - from);
+        if (highest > last)
+            _ranges.Insert(from, (last + 1, highest));
+        if (lowest < first)
+            _ranges.Insert(from, (lowest, first - 1));
+    }
+
+    /// <summary>Returns the index of the first range that ends at or after a number.</summary>
+    private int IndexOf(ulong number)
+    {
+        var (low, high) = (0, _ranges.Count);
+        while (low < high)
+        {
+            var middle = (low + high) / 2;
+            (low, high) = _ranges[middle].Last < number ? (middle + 1, high) : (low, middle);
+        }
+
+        return low;
+    }
+}

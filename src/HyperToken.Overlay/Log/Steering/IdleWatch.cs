@@ -1,0 +1,60 @@
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>
+/// Finds the subscriptions and groups that have a backlog and run nowhere. Many nodes keep their cursors, so only the first one of the
+/// directory reports them: it is sent every cursor that nobody saves any more.
+/// </summary>
+internal sealed class IdleWatch(LogContext context, SubscriptionSurvey survey, LocalSubscriptions local, LogPartners partners)
+{
+    private const int MaxReported = 64;
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
+
+    private Instant _lookAt;
+
+    public IReadOnlyList<SubscriptionReport> Reports { get; private set; } = [];
+
+    private bool IsFirst
+    {
+        get
+        {
+            var others = partners.All.Intersect(survey.Peers).Where(peer => !peer.IsSilent);
+            return !context.IsMember
+                ? others.All(peer => peer.Contact.Id.Prefix > context.Self.Id.Prefix)
+                : others.All(peer => LogPartners.DirectoryRankOf(peer.Node!).Prefix > LogPartners.DirectoryRankOf(context.Member).Prefix);
+        }
+    }
+
+    public void Advance()
+    {
+        if (context.Now < _lookAt || !partners.IsSurveyed)
+            return;
+
+        _lookAt = context.Now + Interval;
+        if ((IsFirst || !context.IsMember) && local.HasIdleCursor)
+            survey.Begin(OnSurveyed);
+        else
+            Reports = [];
+    }
+
+    /// <summary>Outside a cluster, no other node knows this one's named subscriptions.</summary>
+    private void OnSurveyed(SurveyResult result) => Reports =
+    [
+        .. result.Subscriptions.Select(each => each.Info)
+            .Where(info => info is { RunsHere: false, SeemsToRun: false, Behind: > 0 } && (IsFirst || !info.Name.IsGroup))
+            .OrderBy(info => info.DelayMillis).Take(MaxReported).Select(Describe),
+    ];
+
+    private SubscriptionReport Describe(SubscriptionInfo info)
+    {
+        var key = info.Name.ToKey();
+        var name = key.IsGroup || info.Name.Node == context.Settings.NodeName ? key.ShownName : $"{key.Name} (of {info.Name.Node})";
+        return new SubscriptionReport(
+            key.ShownTopic, name, SubscriptionState.NoSubscriber, info.Behind, TimeSpan.FromMilliseconds(info.DelayMillis), Unconfirmed: 0, Gaps: 0)
+        {
+            Failing = info.Failing,
+            Parked = info.Parked,
+        };
+    }
+}

@@ -1,0 +1,142 @@
+using Google.Protobuf;
+using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>Answers operators' requests for the subscriptions that this node runs, and for the cursors that it keeps.</summary>
+internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catalog, SubscriptionTable running, KeptCursors cursors)
+{
+    /// <summary>Of a longer object, operators get only the beginning.</summary>
+    private const int MaxShownBytes = 16 << 10;
+
+    /// <summary>Whether a cursor is behind, and may have no subscriber.</summary>
+    public bool HasIdleCursor => Idle().Any(each => each is { IsDeleted: false, SeemsToRun: false, Behind: > 0 });
+
+    /// <param name="request">The request.</param>
+    /// <param name="mayKnow">Whether the node that asks may know of a subscription.</param>
+    public SubscriptionList List(ListSubscriptions request, Func<CursorName, bool> mayKnow)
+    {
+        var page = new SubscriptionList();
+        page.HasMore = request.FailedOf is not { } name
+            ? Fill(page.Subscriptions, Running().Concat(Idle()).Where(each => mayKnow(each.Name)), request.Skip)
+            : mayKnow(name) && Fill(page.Messages, FailedOf(name), request.Skip);
+        return page;
+    }
+
+    /// <summary>Returns the number of messages that it has retried or skipped.</summary>
+    public uint Steer(Steer request)
+    {
+        if (Find(request.Name) is not { } subscription)
+            return 0;
+
+        Delivery[] chosen = [.. request.HasId ? subscription.Window.All.Where(each => each.Stamp.Id == request.Id) : subscription.Window.Parked];
+        Array.ForEach(chosen, request.IsRetry ? subscription.Subscriber.Retry : subscription.Subscriber.Skip);
+        subscription.SaveSoon();
+        return (uint)chosen.Length;
+    }
+
+    private static FailedMessage Describe(Delivery delivery)
+    {
+        var (failure, message) = (delivery.Failure!, TopicMessage.TryRead(delivery.Message));
+        var content = message?.Content ?? delivery.Message.Payload;
+        var shown = content[..Math.Min(content.Length, MaxShownBytes)];
+        var payload = (message ?? new TopicMessage("", SerializerId: 0, Manifest: "", content, Sender: "")) with { Content = shown };
+        return new FailedMessage
+        {
+            Id = failure.Id,
+            Attempts = failure.Attempts,
+            Cause = failure.Cause,
+            IsParked = failure.IsParked,
+            PublishedAt = delivery.Stamp.At.Micros,
+            Payload = UnsafeByteOperations.UnsafeWrap(payload.ToPayload()),
+            ContentBytes = content.Length,
+        };
+    }
+
+    /// <summary>Returns true if there are more items than fit into a page.</summary>
+    private bool Fill<T>(ICollection<T> page, IEnumerable<T> items, int skip)
+        where T : IMessage
+    {
+        var bytes = 0;
+        foreach (var item in items.Skip(skip))
+        {
+            if ((bytes += item.CalculateSize()) > context.PageBytes / 2 && page.Count > 0)
+                return true;
+
+            page.Add(item);
+        }
+
+        return false;
+    }
+
+    private NamedSubscription? Find(CursorName name) => running.All.FirstOrDefault(each => each.Name.Equals(name));
+
+    private IEnumerable<FailedMessage> FailedOf(CursorName name) => Find(name) is { } subscription
+        ? subscription.Window.All.Where(each => each.Failure is not null).Select(Describe)
+        : cursors.Known.Where(copy => copy.Cursor.Name.Equals(name))
+            .SelectMany(copy => copy.Cursor.Streams).SelectMany(saved => saved.Failures)
+            .Select(each => new FailedMessage { Id = each.Id, Attempts = each.Attempts, Cause = each.Cause, IsParked = each.IsParked });
+
+    private IEnumerable<SubscriptionInfo> Running() =>
+        from subscription in running.All
+        where !subscription.Key.IsTransient
+        let report = subscription.Report()
+        select new SubscriptionInfo
+        {
+            Name = subscription.Name,
+            Cursor = subscription.Head,
+            RunsHere = true,
+            State = (uint)report.State,
+            Behind = report.Behind,
+            DelayMillis = (long)report.Delay.TotalMilliseconds,
+            Failing = report.Failing,
+            Parked = report.Parked,
+            IsStalled = report.IsStalled,
+        };
+
+    private IEnumerable<SubscriptionInfo> Idle()
+    {
+        var names = running.All.Select(each => each.Name).ToHashSet();
+        return cursors.Known.Where(copy => !names.Contains(copy.Cursor.Name)).Select(Describe);
+    }
+
+    private SubscriptionInfo Describe(KeptCopy copy)
+    {
+        var cursor = copy.Cursor;
+        var (behind, oldest) = BacklogOf(cursor);
+        var failures = cursor.Streams.SelectMany(saved => saved.Failures).ToArray();
+
+        // A subscription that runs and is behind saves its cursor twice within this time. An earlier version does not say if it runs.
+        var isFresh = copy.From is not null && context.Now - copy.At < context.Peer.Broadcast.Repair.Window / 2;
+        return new SubscriptionInfo
+        {
+            Name = cursor.Name,
+            Cursor = new CursorHead { Version = cursor.Version, Created = cursor.Created, Generation = cursor.Generation },
+            IsDeleted = cursor.IsDeleted,
+            SeemsToRun = isFresh && (cursor.IsRunning || !cursor.HasStarts),
+            State = (uint)SubscriptionState.NoSubscriber,
+            Behind = behind,
+            DelayMillis = (long)(context.Now - oldest).TotalMilliseconds,
+            Failing = failures.Count(failure => !failure.IsParked),
+            Parked = failures.Count(failure => failure.IsParked),
+        };
+    }
+
+    /// <summary>The time is an estimate: nobody has read the messages, and they came after the cursor was saved.</summary>
+    private (long Behind, Instant Oldest) BacklogOf(Cursor cursor)
+    {
+        var saved = cursor.Streams.ToDictionary(each => each.Stream.ToStream());
+        var (behind, oldest) = (0.0, context.Now);
+        foreach (var stream in catalog.All.Where(each => each.LastAt.Micros >= cursor.Since))
+        {
+            var read = saved.TryGetValue(stream.Id, out var place)
+                ? Math.Max(new Position(place.Read, place.Skipped).Next - 1, place.Done.LastOrDefault())
+                : 0;
+            if (stream.Last > read)
+                (behind, oldest) = (behind + stream.Last - read, Instant.Min(oldest, Instant.Max(stream.FirstAt, new Instant(cursor.Saved))));
+        }
+
+        return ((long)behind, oldest);
+    }
+}

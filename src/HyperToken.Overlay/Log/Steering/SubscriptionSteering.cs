@@ -1,0 +1,128 @@
+using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Overlay.Wiring;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>
+/// Carries out operators' requests, on whatever node they arrive. The node that runs a subscription retries and skips its messages. A rewind
+/// or a deletion is a cursor of a higher generation, which goes to all nodes, so it works whether the subscription runs or not.
+/// </summary>
+internal sealed class SubscriptionSteering(
+    LogContext context, SubscriptionSurvey survey, LocalSubscriptions local, CursorKeepers keepers, LogPartners partners, LogRequests requests)
+{
+    /// <summary>More than a running subscription adds to its version before it hears of the new cursor. A group adds microseconds.</summary>
+    private const ulong VersionLead = 60_000_000;
+
+    private const string NoAnswer = "The node that runs it has not answered. List the subscriptions to see whether it has done it.";
+
+    public void Handle(SteeringRequest request) => survey.Begin(result =>
+    {
+        if (request is not SubscriptionRequest { Name: var name } about)
+            context.Answer(request.Caller, result);
+        else if (result.Subscriptions.FirstOrDefault(each => each.Info.Name.Equals(name)) is { } found)
+            CarryOut(about, found);
+        else
+            Refuse(request, $"No node in reach knows the {name.Describe()}.");
+    });
+
+    /// <summary>Answers the log of another node. It may see and change what it may keep a cursor of.</summary>
+    public void OnRequest(LogPeer from, LogMessage request)
+    {
+        if (request.ListSubscriptions is { } listing)
+            requests.Answer(from, request, new LogMessage { Subscriptions = local.List(listing, name => keepers.Shares(name, from)) });
+        else if (keepers.Shares(request.Steer.Name, from) && (from.Node is not null || !context.IsMember))
+            requests.Answer(from, request, new LogMessage { Steered = local.Steer(request.Steer) });
+        else
+            context.Counters.Refused++;
+    }
+
+    private void CarryOut(SubscriptionRequest request, SurveyedSubscription found)
+    {
+        var (info, source) = (found.Info, found.Source is { } id ? partners.Find(id) : null);
+        switch (request)
+        {
+            case var _ when found.Source is not null && source is null:
+                Refuse(request, NoAnswer);
+                break;
+            case ListFailedMessages:
+                ReadFailed(request, source, messages => context.Answer(request.Caller, messages));
+                break;
+            case var _ when info.SeemsToRun:
+                Refuse(request, $"The {info.Name.Describe()} seems to run on a node that is out of reach, or of an earlier version.");
+                break;
+            case SteerMessages when !info.RunsHere:
+                Refuse(request, $"The {info.Name.Describe()} has no subscriber. Start one, and try again.");
+                break;
+            case SteerMessages steer:
+                Steer(steer, source);
+                break;
+            case DeleteSubscription when info.RunsHere && info.State != (uint)SubscriptionState.NoSubscriber:
+                Refuse(request, $"The {info.Name.Describe()} has a subscriber on {found.SourceName}. Stop that first.");
+                break;
+            case DeleteSubscription:
+                Replace(request, info, since: context.Now);
+                break;
+            case RewindSubscription rewind:
+                ReadFailed(request, source, messages => Rewind(rewind, info, messages));
+                break;
+        }
+    }
+
+    private void ReadFailed(SubscriptionRequest request, LogPeer? source, Action<FailedMessage[]> onRead) => survey.Read(source, request.Name, list =>
+    {
+        if (list is null)
+            Refuse(request, NoAnswer);
+        else
+            onRead([.. list.Messages]);
+    });
+
+    private void Steer(SteerMessages request, LogPeer? source)
+    {
+        var steer = new Steer { Name = request.Name, IsRetry = request.IsRetry };
+        if (request.Id is { } id)
+            steer.Id = id;
+
+        if (source is null)
+            OnSteered(local.Steer(steer));
+        else
+            requests.Ask(source, new LogMessage { Steer = steer }, answer => OnSteered(answer?.Steered));
+
+        void OnSteered(uint? count) => context.Answer(request.Caller, count switch
+        {
+            null => new SteeringRefused(NoAnswer),
+            0 when steer.HasId => new SteeringRefused($"The {steer.Name.Describe()} has no unconfirmed message {ObjectStamp.Format(steer.Id)}."),
+            _ => (int)count,
+        });
+    }
+
+    private void Rewind(RewindSubscription request, SubscriptionInfo info, FailedMessage[] failed)
+    {
+        var since = Instant.Max(Instant.Zero, Instant.Min(context.Now, context.Now + -request.Ago));
+        if (failed.Count(message => message.IsParked && message.PublishedAt < since.Micros) is > 0 and var parked)
+            Refuse(request, $"That could drop {parked} parked messages of the {info.Name.Describe()}. Retry or skip them first.");
+        else
+            Replace(request, info, since);
+    }
+
+    private void Replace(SubscriptionRequest request, SubscriptionInfo info, Instant since)
+    {
+        var cursor = new Cursor
+        {
+            Name = info.Name,
+            Created = info.Cursor.Created,
+            Version = Math.Min(Math.Max(info.Cursor.Version, (ulong)context.Now.Micros) + VersionLead, long.MaxValue / 2),
+            Generation = info.Cursor.Generation + 1,
+            Since = since.Micros,
+            Saved = context.Now.Micros,
+            HasStarts = true,
+            IsDeleted = request is DeleteSubscription,
+            IsRewound = request is RewindSubscription,
+            MarkUntil = request is RewindSubscription ? long.MaxValue : 0,
+        };
+        keepers.Replace(cursor, [.. survey.Peers], hasAll => context.Answer(request.Caller, hasAll ? null : new SteeringRefused(
+            "Not every node has taken the new cursor. List the subscriptions to see whether it holds, or try again.")));
+    }
+
+    private void Refuse(NodeRequest request, string reason) => context.Answer(request.Caller, new SteeringRefused(reason));
+}

@@ -1,0 +1,91 @@
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Log;
+
+/// <summary>Writes a track into a cursor, and reads it back.</summary>
+/// <remarks>
+/// The position lies before the oldest message that is open or parked, and ranges say which later ones are done. An earlier version knows
+/// no ranges, so it repeats those messages, and skips none.
+/// </remarks>
+internal static class SavedTrack
+{
+    /// <param name="track">The track.</param>
+    /// <param name="unconfirmed">Its messages that are open or parked.</param>
+    public static CursorStream Of(Track track, IReadOnlyList<Delivery> unconfirmed)
+    {
+        var done = RangeSet.Of(track.Done.Bounds.Concat(track.Aside.Bounds));
+        done.Add(1, track.Position.Read);
+        foreach (var delivery in unconfirmed)
+            done.Remove(delivery.Message.Sequence, delivery.Message.Sequence);
+
+        var position = unconfirmed.Select(delivery => delivery.Before).Append(track.Position).MinBy(each => each.Next);
+        done.Remove(1, position.Next - 1);
+        if (done.First == position.Next)
+        {
+            position = new Position(done.Ranges[0].Last, Skipped: 0);
+            done.Remove(1, position.Read);
+        }
+
+        var failures = unconfirmed.Where(each => each.Failure is not null).Select(each => Write(each.Message.Sequence, each.Failure!))
+            .Concat(track.Failures.Where(each => each.Key >= track.Next).Select(each => Write(each.Key, each.Value)));
+        return new CursorStream
+        {
+            Stream = track.Stream.Id.ToBytes(),
+            Read = position.Read,
+            Skipped = position.Skipped,
+            Lease = track.Lease.Asked,
+            IsSigned = track.Stream.IsSigned == true,
+            Start = track.Start,
+            AwaitsEnd = track.AwaitsEnd,
+            Done = { done.Bounds.Take(2 * (DeliveryWindow.MaxOpen + DeliveryWindow.MaxParked)) },
+            Aside = { track.Aside.Bounds },
+            Failures = { failures },
+        };
+    }
+
+    /// <param name="track">A track that has not read anything yet.</param>
+    /// <param name="saved">Its part of a cursor.</param>
+    /// <param name="hasStart">Whether that says where the subscription began.</param>
+    public static void Restore(Track track, CursorStream saved, bool hasStart)
+    {
+        track.Seek(new Position(saved.Read, saved.Skipped));
+
+        // An earlier version does not say where it began, so it may have skipped everything up to its position.
+        (track.Start, track.AwaitsEnd) = (hasStart ? saved.Start : track.Position.Next - 1, saved.AwaitsEnd);
+        (track.Done, track.Aside) = (DoneOf(saved), RangeSet.Of(saved.Aside));
+        track.Lease.Use(saved.Lease);
+        foreach (var failure in saved.Failures)
+            track.Failures[failure.Number] = Read(failure);
+
+        if (track.Aside.IsEmpty)
+            return;
+
+        track.Done.Add(track.Aside.First, saved.Read);
+        foreach (var (first, last) in track.Aside.Ranges)
+            track.Done.Remove(first, last);
+        if (track.Aside.First < track.Next)
+            track.Seek(new Position(track.Aside.First - 1, Skipped: 0));
+    }
+
+    /// <summary>Returns the messages beyond the position that the subscription needs no more.</summary>
+    public static RangeSet DoneOf(CursorStream saved)
+    {
+        var done = RangeSet.Of(saved.Done);
+        done.Add(saved.ResumeAfter + 1, saved.ResumeTo);
+        return done;
+    }
+
+    private static CursorFailure Write(ulong number, Failure failure) => new()
+    {
+        Number = number,
+        Id = failure.Id,
+        Attempts = failure.Attempts,
+        Cause = failure.Cause,
+        At = failure.At.Micros,
+        PauseMillis = (uint)failure.Pause.TotalMilliseconds,
+        IsParked = failure.IsParked,
+    };
+
+    private static Failure Read(CursorFailure saved) =>
+        new(saved.Id, saved.Attempts, saved.Cause, new Instant(saved.At), TimeSpan.FromMilliseconds((long)saved.PauseMillis), saved.IsParked);
+}

@@ -1,0 +1,207 @@
+using System.Runtime.CompilerServices;
+using HyperToken.Overlay.Handlers;
+using HyperToken.Overlay.Log;
+
+namespace HyperToken.Overlay.Topics;
+
+/// <summary>
+/// The messages of a group that this node dispatches. Each waits here until its pause is over, the earlier ones with its key are done, and
+/// a member that can read it has room.
+/// </summary>
+internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDispatcher group)
+{
+    private readonly JobQueue<GroupJob> _queue = new();
+    private readonly Dictionary<long, GroupJob> _byDelivery = [];
+
+    /// <summary>The jobs that are ready, but that no member with room can read. They are apart, so that they hold up no others.</summary>
+    private readonly List<GroupJob> _unreadable = [];
+    private readonly ConditionalWeakTable<Listener, MemberLoad> _loads = [];
+    private bool _isStopping;
+
+    public GroupDispatcher Group => group;
+
+    /// <summary>Whether a member may still read one of the messages as unmarked.</summary>
+    public bool HasAssignments => _byDelivery.Values.Any(job => job.Assignments.Count > 0);
+
+    public MemberLoad LoadOf(Listener member) => _loads.GetOrCreateValue(member);
+
+    /// <param name="delivered">The message.</param>
+    /// <param name="isOrdered">Whether the group keeps an order.</param>
+    /// <param name="key">Its key in that order, or null.</param>
+    public void Add(MessageDelivered delivered, bool isOrdered, object? key)
+    {
+        var job = new GroupJob(this, delivered, context.Now)
+        {
+            Key = key,
+            IsOrdered = isOrdered,
+            IsMarked = delivered.MayBeRepeated,
+            Failures = delivered.Failures,
+            NotBefore = delivered.Pause > TimeSpan.Zero ? context.Now + delivered.Pause : Instant.Zero,
+        };
+
+        // A parked message is back for new attempts.
+        Withdraw(delivered.Delivery);
+        _queue.Add(_byDelivery[delivered.Delivery] = job);
+        if (_isStopping)
+            Settle(job, Outcome.Returned);
+    }
+
+    public void Withdraw(long delivery)
+    {
+        if (_byDelivery.TryGetValue(delivery, out var job))
+            End(job);
+    }
+
+    public void Hurry(long delivery)
+    {
+        if (_byDelivery.TryGetValue(delivery, out var job))
+            _queue.Hurry(job);
+    }
+
+    /// <summary>Gives back all messages that no member has, so that the subscription can end soon.</summary>
+    public void Stop()
+    {
+        _isStopping = true;
+        foreach (var job in _byDelivery.Values.Where(each => each.Place != JobPlace.Finished && !each.IsWithMember).ToArray())
+            Settle(job, job.IsMarked ? Outcome.Abandoned : Outcome.Returned);
+    }
+
+    /// <summary>Takes back all messages, because the subscription has ended.</summary>
+    public void Close()
+    {
+        foreach (var job in _byDelivery.Values.Where(each => !each.IsOver).ToArray())
+            End(job);
+    }
+
+    /// <summary>Notes what a member has made of a job. It has the job no longer.</summary>
+    public void OnOutcome(GroupJob job, Listener member, Outcome outcome)
+    {
+        if (job.IsOver)
+            return;
+
+        job.IsMarked |= outcome.Kind is not (OutcomeKind.Returned or OutcomeKind.Unreadable);
+        if (outcome.Kind is OutcomeKind.Confirmed or OutcomeKind.Parked or OutcomeKind.Failed)
+            Settle(job, outcome);
+        if (outcome.Kind == OutcomeKind.Failed)
+            (job.Failures, job.FailedOn) = (job.Failures + 1, member);
+        if (outcome.Kind == OutcomeKind.Unreadable)
+            (job.UnreadableOn ??= []).Add(member.Node);
+
+        if (_isStopping && job.Place != JobPlace.Finished)
+            Settle(job, job.IsMarked ? Outcome.Abandoned : Outcome.Returned);
+        else
+            _queue.PutBack(job, outcome.Kind == OutcomeKind.Failed ? context.Now + outcome.Pause : Instant.Zero);
+    }
+
+    /// <summary>Forgets a job that is over, once no member has it any more.</summary>
+    public void Release(GroupJob job)
+    {
+        if (job is { IsOver: true, Assignments.Count: 0 } && _byDelivery.GetValueOrDefault(job.Delivered.Delivery) == job)
+            _byDelivery.Remove(job.Delivered.Delivery);
+    }
+
+    public void HandOut()
+    {
+        _queue.Advance(context.Now);
+        context.WakeAt(_queue.NextDeadline);
+        if (!_queue.HasReady && _unreadable.Count == 0)
+            return;
+
+        Listener[] members = [.. group.Members.Where(member => !member.Node.IsSilent)];
+        _unreadable.RemoveAll(job => job.Place == JobPlace.Finished || TryHandOut(job, members));
+        while (Array.Exists(members, HasRoom) && _queue.Take() is { } job)
+        {
+            if (!TryHandOut(job, members))
+                _unreadable.Add(job);
+        }
+    }
+
+    private bool HasRoom(Listener member) =>
+        LoadOf(member) is var load && load.Open < (member.Node.HasWorkers ? load.Room ?? 1 : context.Log.SubscriberWindow);
+
+    /// <summary>Returns false if the job has to wait. During a rolling update, a member that can read it may yet turn up.</summary>
+    private bool TryHandOut(GroupJob job, Listener[] members)
+    {
+        if (Choose(job, members) is { } member)
+            tasks.Assign(job, member);
+        else if (context.HasCome(job.AddedAt + context.Log.GapTimeout) && group.Members.All(each => job.UnreadableOn?.Contains(each.Node) == true))
+            Settle(job, Outcome.Unreadable);
+        else
+            return false;
+
+        return true;
+    }
+
+    /// <summary>A member that has just failed at a job may have trouble of its own, so others come first.</summary>
+    private Listener? Choose(GroupJob job, Listener[] members)
+    {
+        (Listener? Member, (bool, int, long) Rank) best = default;
+        foreach (var member in members)
+        {
+            var rank = (member == job.FailedOn, LoadOf(member).Open, member.LastTurn);
+            if (HasRoom(member) && job.UnreadableOn?.Contains(member.Node) != true && (best.Member is null || rank.CompareTo(best.Rank) < 0))
+                best = (member, rank);
+        }
+
+        return best.Member;
+    }
+
+    /// <summary>A parked job stays, because a late confirmation counts.</summary>
+    private void Settle(GroupJob job, Outcome outcome)
+    {
+        context.Signal(new DeliverySettled(group.Key, job.Delivered.Delivery, outcome));
+        if (outcome.Kind == OutcomeKind.Parked)
+            _queue.Finish(job);
+        else if (outcome.Kind != OutcomeKind.Failed)
+            End(job);
+    }
+
+    private void End(GroupJob job)
+    {
+        job.IsOver = true;
+        _queue.Finish(job);
+        tasks.TakeBack(job);
+        Release(job);
+    }
+}
+
+/// <summary>A message of a group, over all its assignments.</summary>
+internal sealed class GroupJob(GroupJobs owner, MessageDelivered delivered, Instant addedAt) : QueuedJob
+{
+    public GroupJobs Owner => owner;
+
+    public MessageDelivered Delivered => delivered;
+
+    public Instant AddedAt => addedAt;
+
+    public bool IsOrdered { get; init; }
+
+    public bool IsMarked { get; set; }
+
+    public int Failures { get; set; }
+
+    /// <summary>The member that has failed at it last.</summary>
+    public Listener? FailedOn { get; set; }
+
+    public HashSet<TopicNode>? UnreadableOn { get; set; }
+
+    /// <summary>The members that have it, or that may still confirm it.</summary>
+    public List<Assignment> Assignments { get; } = [];
+
+    public bool IsWithMember => Assignments.Exists(each => each.State != AssignmentState.TakenBack);
+
+    /// <summary>Whether the group's subscription needs no outcome any more.</summary>
+    public bool IsOver { get; set; }
+}
+
+/// <summary>A dispatcher's view of one member.</summary>
+internal sealed class MemberLoad
+{
+    /// <summary>The number of its tasks without a result.</summary>
+    public int Open { get; set; }
+
+    /// <summary>How many it wants, or null until it has said so.</summary>
+    public int? Room { get; set; }
+
+    public (ulong Number, Instant At)? LastConfirmed { get; set; }
+}

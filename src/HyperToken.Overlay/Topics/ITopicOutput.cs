@@ -1,0 +1,32 @@
+using HyperToken.Overlay.Handlers;
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Wiring;
+
+namespace HyperToken.Overlay.Topics;
+
+/// <summary>Hands objects to the subscribers of a node. These are calls and not signals, because each object makes one.</summary>
+internal interface ITopicOutput
+{
+    /// <summary>Hands over an object from another node.</summary>
+    void Deliver(TopicMessage message, ReadOnlySpan<HostRef> receivers);
+
+    /// <summary>Hands over an object of this node, which nobody has to deserialize.</summary>
+    void DeliverOwn(HostRef message, ReadOnlySpan<HostRef> receivers);
+
+    /// <summary>Hands an object to the worker of a group's member. The answer is a <see cref="SettleTask"/>.</summary>
+    void Deliver(TopicMessage message, OpenTask task);
+
+    /// <inheritdoc cref="Worker.Withdraw"/>
+    void Withdraw(OpenTask task);
+
+    /// <summary>Returns the key by which a member orders an object, or <see cref="QueuedJob.UnknownKey"/> if it cannot read that.</summary>
+    object? KeyOf(TopicMessage message, HostRef member);
+
+    void ReportGap(SubscriptionKey group, LogGap gap, HostRef member);
+
+    /// <summary>A member is leaving its group, and should begin nothing new.</summary>
+    void StopMember(HostRef member);
+
+    /// <summary>A member has left its group, and nothing more will come.</summary>
+    void CloseMember(HostRef member);
+}

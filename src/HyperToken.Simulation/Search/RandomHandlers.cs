@@ -1,0 +1,80 @@
+using HyperToken.Overlay.Handlers;
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Simulation.Services;
+
+namespace HyperToken.Simulation.Search;
+
+/// <summary>
+/// Draws the handlers of a <see cref="RandomService"/>: some throw, hang, park or cannot read. It also plays the operator, who retries
+/// parked messages, and in the end deploys handlers that work.
+/// </summary>
+internal sealed class RandomHandlers(Service service, Dice dice)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+
+    private readonly Dictionary<Publication, Reaction> _poisoned = [];
+    private readonly Dictionary<NodeLife, bool> _isOld = [];
+    private readonly int _troublePercent = dice.OneOf(0, 2, 2, 10);
+    private readonly int _unreadableEvery = dice.OneOf(int.MaxValue, int.MaxValue, 7, 40);
+
+    /// <summary>Whether the handlers have stopped failing.</summary>
+    public bool AreMended { get; set; }
+
+    /// <summary>Draws the code of one subscription. All members of a group run the same.</summary>
+    public SimulatedHandler Draw()
+    {
+        var (keys, concurrency) = (dice.OneOf(0, 0, 1, 5), dice.OneOf(1, 1, 4));
+        var rules = new HandlerRules
+        {
+            MaxRunning = concurrency,
+            MaxUnconfirmed = concurrency,
+            NeedsOrder = keys > 0,
+            MaxAttempts = dice.OneOf(1, 3, int.MaxValue),
+            Backoff = TimeSpan.FromSeconds(dice.OneOf(0.05, 1)),
+            MaxBackoff = TimeSpan.FromSeconds(10),
+            Timeout = Timeout,
+        };
+        return new SimulatedHandler
+        {
+            Rules = keys == 0 && dice.Chance(50) ? null : rules,
+            KeyOf = keys == 0 ? null : message => (int)(message.Number % (ulong)keys),
+            CanRead = (message, life) => AreMended || message.Topic.Length == 0 || message.Index % _unreadableEvery != 3 || !IsOld(life),
+            React = React,
+        };
+    }
+
+    /// <summary>Retries the parked messages of all subscriptions now and then. Another node than the one that runs it may be asked.</summary>
+    public void KeepRetrying() => service.After(dice.UpTo(40), () =>
+    {
+        foreach (var (node, key) in service.Nodes.SelectMany(node => node.Subscribers.Select(each => (node, each.Key))))
+        {
+            var asked = (node.IsMember ? dice.OneOf([.. service.Nodes]) : node).Life;
+            var name = new CursorName { Node = key.IsGroup ? "" : node.Name, Topic = key.Topic, Name = key.Name, IsGroup = key.IsGroup };
+            if (_troublePercent > 0)
+                asked.Do(() => asked.Parts.Signal(new LogRequest(new SteerMessages(name, Id: null, IsRetry: true))));
+        }
+
+        KeepRetrying();
+    });
+
+    private bool IsOld(NodeLife life) => _isOld.TryGetValue(life, out var isOld) ? isOld : _isOld[life] = dice.Chance(50);
+
+    /// <summary>Some messages fail wherever they go, and others fail once.</summary>
+    private Reaction React(Publication message, int attempt)
+    {
+        if (AreMended)
+            return default;
+        if (!_poisoned.TryGetValue(message, out var poison))
+            _poisoned[message] = poison = dice.Chance(_troublePercent / 2) ? Trouble() : default;
+
+        return poison == default && dice.Chance(_troublePercent) ? Trouble() : poison;
+    }
+
+    private Reaction Trouble() => dice.OneOf(
+        new Reaction(HandlerEnd.Throws),
+        new Reaction(HandlerEnd.Throws),
+        new Reaction(HandlerEnd.Parks),
+        new Reaction(HandlerEnd.Forgets),
+        new Reaction(dice.OneOf(HandlerEnd.Confirms, HandlerEnd.Throws), dice.UpTo(dice.OneOf(8, 40))));
+}

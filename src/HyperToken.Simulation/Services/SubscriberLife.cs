@@ -1,0 +1,223 @@
+using HyperToken.Overlay;
+using HyperToken.Overlay.Handlers;
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Wiring;
+using HyperToken.Simulation.Checking;
+
+namespace HyperToken.Simulation.Services;
+
+/// <summary>A subscriber in one process. Its handlers take their messages from a <see cref="Worker"/>, as live ones do.</summary>
+internal sealed class SubscriberLife : IWorkerOutput
+{
+    private readonly Service _service;
+    private readonly NodeLife _life;
+    private readonly SimulatedSubscriber _subscriber;
+    private readonly SubscriptionChecker _checker;
+    private readonly Worker _worker;
+    private Registration _registration;
+    private Instant _subscribedAt;
+    private Instant _armed = Instant.Never;
+
+    public SubscriberLife(Service service, NodeLife life, SimulatedSubscriber subscriber, SubscriptionChecker checker)
+    {
+        (_service, _life, _subscriber, _checker) = (service, life, subscriber, checker);
+        _worker = new Worker(subscriber.Handler.Rules ?? HandlerRules.OfActor(service.Log), this);
+        _registration = checker.Kind switch
+        {
+            SubscriptionKind.Plain => new Registration(RegistrationKind.Topic, Key.Topic),
+            SubscriptionKind.Named => new Registration(RegistrationKind.Named, Key.Topic, Key.Name),
+            _ => new Registration(RegistrationKind.Member, Key.Topic, Key.Name),
+        };
+    }
+
+    public bool HasBegun { get; private set; }
+
+    private SubscriptionKey Key => _subscriber.Key;
+
+    private SimulatedHandler Handler => _subscriber.Handler;
+
+    public void Subscribe(TimeSpan ago)
+    {
+        _subscribedAt = _service.Now;
+        var self = new HostRef(this);
+        if (Key.Topic.Length > 0)
+        {
+            _life.Parts.StartTopics();
+            var begun = _checker.Kind == SubscriptionKind.Named ? HostRef.None : SimulatedApplication.Then(() => OnBegun(_service.Now));
+            _life.Parts.Signal(new AddSubscriber(_registration, self) { Caller = begun, IsOrdered = Handler.KeyOf is not null });
+        }
+
+        if (_checker.Kind == SubscriptionKind.Named)
+            _life.Parts.Signal(new LogRequest(new StartSubscription(Key, self, _life.Clock, ago) { Window = _service.Log.SubscriberWindow }));
+        if (_checker.Kind != SubscriptionKind.Plain)
+            _life.Application.Subscribers[Key] = this;
+    }
+
+    public void Handle(SubscriberSignal signal)
+    {
+        switch (signal)
+        {
+            case SubscriptionBegun:
+                OnBegun(_subscribedAt);
+                break;
+            case MessageDelivered delivered:
+                _worker.Add(JobOf(delivered), _life.Clock);
+                break;
+            case GapFound found:
+                _worker.Add(new Job(NamedJobs.IdOf(found), new HostRef(found.Gap)) { IsNotice = true }, _life.Clock);
+                break;
+            case DeliveryWithdrawn withdrawn:
+                _worker.Withdraw(new HostRef(withdrawn.Delivery));
+                break;
+            case DeliveryHurried hurried:
+                _worker.Hurry(new HostRef(hurried.Delivery));
+                break;
+            case SubscriptionStopping:
+                _worker.Stop();
+                break;
+            case SubscriptionEnded:
+                _worker.Close();
+                break;
+        }
+
+        WorkOff();
+    }
+
+    public void OnCursorSought(SubscriptionOrigin origin)
+    {
+        if (origin is SubscriptionOrigin.New or SubscriptionOrigin.NewOrLost)
+            _checker.OnBegunAnew(_life.History, _service.Now, hasWarned: origin == SubscriptionOrigin.NewOrLost);
+        else if (origin == SubscriptionOrigin.Rewound)
+            _checker.OnRewound();
+    }
+
+    /// <summary>Takes a message of a plain subscription.</summary>
+    public void Receive(Publication message) => OnReceived(message, isMarked: false);
+
+    public void Receive(Publication message, OpenTask task)
+    {
+        _registration = task.Member;
+        if (Handler.CanRead(message, _life))
+            Do(worker => worker.Add(task.ToJob(new HostRef(message)), _life.Clock));
+        else
+            _life.Parts.Signal(new SettleTask(task, Outcome.Unreadable));
+    }
+
+    public void Receive(LogGap gap)
+    {
+        _subscriber.Gaps.Add(gap);
+        var publisher = gap.Publisher is { } id ? _service.Lives.GetValueOrDefault(id) : null;
+        _service.Note(_life.History, $"{_checker.Kind} hears of {gap with { Message = null }} of {publisher?.History}");
+        var heard = new GapHistory(publisher?.History, gap.Count) { First = publisher is null ? 0 : gap.First };
+        if (gap.IsUnreadable)
+            _checker.OnUnreadable(heard, _service.Now);
+        else
+            _checker.OnGap(_life.History, heard, _service.Now);
+    }
+
+    /// <inheritdoc cref="ITopicOutput.KeyOf"/>
+    public object? KeyOf(Publication message) => Handler.CanRead(message, _life) ? Handler.KeyOf?.Invoke(message) : QueuedJob.UnknownKey;
+
+    public void Do(Action<Worker> change)
+    {
+        change(_worker);
+        WorkOff();
+    }
+
+    void IWorkerOutput.Settle(Job job, Outcome outcome)
+    {
+        if (job.Content.Target is Publication message && outcome.Kind == OutcomeKind.Parked)
+            _checker.OnParked(message);
+        if ((job.Id.Target is OpenTask task ? new SettleTask(task, outcome) : NamedJobs.SignalOf(Key, job, outcome)) is { } signal)
+            _life.Parts.Signal(signal);
+    }
+
+    /// <summary>The worst handler ignores it.</summary>
+    void IWorkerOutput.Cancel(Attempt attempt)
+    {
+    }
+
+    void IWorkerOutput.OnRoom(int room)
+    {
+        if (Key.IsGroup)
+            _life.Parts.Signal(new SetRoom(_registration, room));
+    }
+
+    private Job JobOf(MessageDelivered delivered)
+    {
+        var body = delivered.Message;
+        var message = _service.Lives[body.Origin].Application.BroadcastOf(body)!;
+        if (body.Payload.Length < message.Bytes)
+            _service.Violate("a subscriber gets whole messages", $"{_life.History} gets {message}");
+
+        var gap = new LogGap(body.Origin, body.Sequence, body.Sequence, IsUnreadable: true);
+        return Handler.CanRead(message, _life)
+            ? NamedJobs.Of(delivered, new HostRef(message), KeyOf(message), _life.Clock)
+            : new Job(new HostRef(delivered.Delivery), new HostRef(gap)) { IsNotice = true };
+    }
+
+    private void OnBegun(Instant since)
+    {
+        HasBegun = true;
+        _service.Note(_life.History, $"{_checker.Kind} has begun");
+        _checker.OnBegun(_life.History, since, _service.Now);
+    }
+
+    private void OnReceived(Publication message, bool isMarked)
+    {
+        _subscriber.Deliveries.Add((message, isMarked));
+        _service.Note(_life.History, $"{_checker.Kind} gets {message}{(isMarked ? ", marked" : "")}");
+        _checker.OnReceived(_life.History, message, isMarked, _service.Now);
+    }
+
+    private void WorkOff()
+    {
+        while (_worker.Take(_life.Clock) is { } attempt)
+        {
+            if (attempt.Job.Content.Target is Publication message)
+                Begin(attempt, message);
+            else
+                Receive((LogGap)attempt.Job.Content.Target!);
+        }
+
+        if (_worker.NextDeadline >= _armed)
+            return;
+
+        var due = _armed = _worker.NextDeadline;
+        _life.DoAfter(Instant.Max(due, _life.Clock) - _life.Clock, () => Do(worker =>
+        {
+            _armed = _armed == due ? Instant.Never : _armed;
+            worker.Advance(_life.Clock);
+        }));
+    }
+
+    private void Begin(Attempt attempt, Publication message)
+    {
+        OnReceived(message, attempt.MayBeRepeated || (attempt.Job.Id.Target as OpenTask)?.MayBeRepeatedAt(_life.Clock) == true);
+        var reaction = Handler.React(message, attempt.Number);
+        if (reaction != default)
+            _checker.OnTrouble(message);
+
+        _life.DoAfter(reaction.Takes ?? _subscriber.Work, () => Do(worker =>
+        {
+            _service.Note(_life.History, $"{_checker.Kind} {reaction.End} {message}");
+            switch (reaction.End)
+            {
+                case HandlerEnd.Confirms:
+                    _subscriber.Confirmed.Add(message);
+                    _checker.OnConfirmed(_life.History, message, _service.Now);
+                    worker.Confirm(attempt, _life.Clock);
+                    break;
+                case HandlerEnd.Throws:
+                    worker.Fail(attempt, "The handler has thrown.", pause: null, _life.Clock);
+                    break;
+                case HandlerEnd.Parks:
+                    worker.Park(attempt, "The handler has parked it.", _life.Clock);
+                    break;
+            }
+
+            worker.Pass(attempt);
+        }));
+    }
+}
