@@ -182,7 +182,7 @@ public sealed class FailingHandlerTests : HandlerTest
     [Fact]
     public void A_subscription_should_stop_and_say_so_when_too_many_messages_are_parked()
     {
-        var node = Member();
+        var node = Member(hasFile: true);
         var subscriber = Handle(node, isGroup: false, new SimulatedHandler { React = (_, _) => new Reaction(HandlerEnd.Parks) });
         PublishObjects(node, 1500);
         Run(10);

@@ -54,8 +54,9 @@ public sealed class SteeringTests : HandlerTest
     [InlineData(false, false)]
     public void A_rewind_should_bring_the_messages_since_its_time_again_with_marks(bool isGroup, bool isRunning)
     {
-        var (other, node) = (Member(), Member(hasFile: true));
-        var subscriber = Handle(node, isGroup);
+        var (other, node) = (Member(), Service.Add(isMember: true, hasFile: true));
+        node.ClockOffset = other.ClockOffset;
+        var subscriber = Handle(Start(node), isGroup);
         PublishObjects(other, 3);
         Run(30);
         PublishObjects(other, 2);

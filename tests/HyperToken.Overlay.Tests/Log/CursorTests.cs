@@ -1,5 +1,6 @@
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Wire.Messages;
+using HyperToken.Simulation.Checking;
 using HyperToken.Simulation.Services;
 
 namespace HyperToken.Overlay.Tests.Log;
@@ -28,8 +29,12 @@ public sealed class CursorTests : ServiceTest
     public void A_keeper_that_hangs_should_not_hold_up_the_last_save()
     {
         var (keeper, _, node) = (Member(), Member(), Member());
-        var subscriber = Subscribe(node);
-        subscriber.Work = TimeSpan.FromSeconds(0.38);
+        var subscriber = node.Subscribe(SubscriptionKind.Named, topic: "", handler: new SimulatedHandler
+        {
+            Rules = new() { MaxRunning = 10, MaxUnconfirmed = 10 },
+            React = (message, _) => new Reaction(HandlerEnd.Confirms, TimeSpan.FromSeconds(0.28 * message.Number)),
+        });
+        Run(3);
         Publish(node, 10);
         Service.After(TimeSpan.FromSeconds(1.8), () => keeper.Pause(TimeSpan.FromSeconds(4)));
         Stop(node);

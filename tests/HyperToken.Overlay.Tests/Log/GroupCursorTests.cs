@@ -17,7 +17,7 @@ public sealed class GroupCursorTests : ServiceTest
         for (var i = 0; i < 500; i++)
             publisher.Life.Application.Publish(10);
 
-        Run(2);
+        Run(3);
         cutOff.Cut(TimeSpan.FromMinutes(5));
         Run(25);
         cutOff.Crash();

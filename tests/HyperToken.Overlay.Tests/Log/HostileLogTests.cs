@@ -215,7 +215,7 @@ public sealed class HostileLogTests : ServiceTest
         ServiceNode[] nodes = [.. Enumerable.Range(0, 3).Select(index => isCluster ? Member(index > 0) : FreePeer(index > 0))];
         foreach (var node in nodes)
         {
-            Subscribe(node);
+            Subscribe(node).Handler = new SimulatedHandler { React = (message, _) => new Reaction((HandlerEnd)(message.Number % 3)) };
             node.Lie = Distort;
         }
 
@@ -226,6 +226,9 @@ public sealed class HostileLogTests : ServiceTest
             Array.ForEach(nodes, each => each.Life.Application.Broadcast(round % 20 == 0 ? 300_000 : 10, copies: 2));
             Service.RunFor(TimeSpan.FromSeconds(3));
             node.Start();
+            var name = new CursorName { Node = nodes[(round + 1) % 3].Name, Name = SimulatedSubscriber.Name };
+            SteeringRequest request = round % 2 == 0 ? new SteerMessages(name, Id: null, IsRetry: true) : new RewindSubscription(name, TimeSpan.MaxValue);
+            node.Life.DoAfter(TimeSpan.FromSeconds(2), () => node.Life.Parts.Signal(new LogRequest(request)));
             Service.RunFor(TimeSpan.FromSeconds(3));
             Assert.All(nodes, each => Assert.Single(ReportOf(each).Subscriptions));
         }
@@ -262,6 +265,7 @@ public sealed class HostileLogTests : ServiceTest
                 ulong => extreme,
                 long => (long)extreme,
                 uint => (uint)extreme,
+                int => (int)extreme,
                 bool flag => !flag,
                 ByteString bytes => ByteString.CopyFrom(bytes.Span[..(bytes.Length / 2)]),
                 _ => "",
