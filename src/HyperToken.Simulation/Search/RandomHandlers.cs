@@ -16,6 +16,7 @@ internal sealed class RandomHandlers(Service service, Dice dice)
     private readonly Dictionary<Publication, Reaction> _poisoned = [];
     private readonly Dictionary<NodeLife, bool> _isOld = [];
     private readonly int _troublePercent = dice.OneOf(0, 2, 2, 10);
+    private readonly int _rewindPercent = dice.OneOf(0, 0, 20);
     private readonly int _unreadableEvery = dice.OneOf(int.MaxValue, int.MaxValue, 7, 40);
 
     /// <summary>Whether the handlers have stopped failing.</summary>
@@ -51,8 +52,11 @@ internal sealed class RandomHandlers(Service service, Dice dice)
         {
             var asked = (node.IsMember ? dice.OneOf([.. service.Nodes]) : node).Life;
             var name = new CursorName { Node = key.IsGroup ? "" : node.Name, Topic = key.Topic, Name = key.Name, IsGroup = key.IsGroup };
+            SteeringRequest request = !AreMended && dice.Chance(_rewindPercent)
+                ? new RewindSubscription(name, Ago: TimeSpan.FromDays(10))
+                : new SteerMessages(name, Id: null, IsRetry: true);
             if (_troublePercent > 0)
-                asked.Do(() => asked.Parts.Signal(new LogRequest(new SteerMessages(name, Id: null, IsRetry: true))));
+                asked.Do(() => asked.Parts.Signal(new LogRequest(request)));
         }
 
         KeepRetrying();

@@ -47,6 +47,26 @@ public sealed class GroupTests
     }
 
     [Fact]
+    public void A_process_that_says_hello_before_the_cluster_removes_the_last_one_at_its_address_should_take_part_once_it_has_joined()
+    {
+        var network = new RouterNetwork();
+        var dispatcher = network.Add(member: "first");
+        dispatcher.Do(router => router.OnMembers(["second"]));
+        var restarted = network.Add(member: "second");
+        Join([dispatcher, restarted]);
+        network.Run(2);
+
+        dispatcher.Do(router => router.OnMembers([]));
+        network.Run(1);
+        dispatcher.Do(router => router.OnMembers(["second"]));
+        network.Run(10);
+        dispatcher.Dispatch("one");
+        dispatcher.Dispatch("two");
+        network.Run(1);
+        Assert.Single(restarted.Tasks);
+    }
+
+    [Fact]
     public void Members_should_share_the_messages_and_a_slow_one_should_get_fewer()
     {
         var (network, nodes) = StartGroup(3);

@@ -22,6 +22,9 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
 
     /// <summary>The lives that have ended. Their late packets, and late introductions, must not open a session.</summary>
     private readonly Dictionary<PeerId, (ulong Life, Instant Until)> _ended = [];
+
+    /// <summary>For each address that has left the cluster, the node whose session has ended for that reason.</summary>
+    private readonly Dictionary<string, PeerId> _removedMembers = [];
     private readonly HashSet<TopicNode> _touched = [];
     private readonly HashSet<TopicNode> _full = [];
     private readonly PriorityQueue<TopicNode, Instant> _paused = new();
@@ -70,8 +73,12 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
             if (members.Contains(node.Member))
                 node.WasMember = true;
             else if (node.WasMember)
-                RemoveForGood(node, hasLeft: false);
+                RemoveMember(node);
         }
+
+        // A new process can say hello while the cluster still lists the one before it. Then it was taken for that one.
+        foreach (var (member, id) in _removedMembers.Where(each => members.Contains(each.Key) || !_ended.ContainsKey(each.Value)).ToArray())
+            _ = _removedMembers.Remove(member) && _ended.Remove(id);
     }
 
     /// <summary>Ends the session of the process that a node has replaced at its address.</summary>
@@ -247,6 +254,12 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
 
         _advanceAt = Instant.Min(_advanceAt, context.Now + Tick);
         return _nodes[id] = new TopicNode(id, new Session(context, output, id, ++_lastNumber));
+    }
+
+    private void RemoveMember(TopicNode node)
+    {
+        _removedMembers[node.Member] = node.Id;
+        RemoveForGood(node, hasLeft: false);
     }
 
     private void RemoveForGood(TopicNode node, bool hasLeft)
