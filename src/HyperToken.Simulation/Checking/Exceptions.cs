@@ -122,7 +122,9 @@ internal sealed class Exceptions(ServiceHistory history, SubscriptionKind kind)
         if (!hasWitness || _anew.Skip(1).Any(anew => anew.At > followedSince))
             return Excuse.UnknownPublisher;
 
-        var hasCrashed = !publisher.HasStoppedInOrder || publisher.IsTroubled(message.At, publisher.EndedAt);
+        // If all others are cut off, so is the publisher.
+        var hasCrashed = !publisher.HasStoppedInOrder || publisher.IsTroubled(message.At, publisher.EndedAt)
+            || !history.Processes.Exists(other => other != publisher && other.IsCalm(publisher.EndedAt, publisher.EndedAt));
         var isInFlight = publisher.EndedAt - message.At < CrashWindow;
         return hasCrashed && isInFlight && history.Processes.Exists(other => SeesEndOf(other, publisher)) ? Excuse.InFlightAtCrash : null;
     }

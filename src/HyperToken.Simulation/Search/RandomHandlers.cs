@@ -7,7 +7,7 @@ namespace HyperToken.Simulation.Search;
 
 /// <summary>
 /// Draws the handlers of a <see cref="RandomService"/>: some throw, hang, park or cannot read. It also plays the operator, who retries
-/// parked messages, and in the end deploys handlers that work.
+/// parked messages, rewinds, and in the end deploys handlers that work.
 /// </summary>
 internal sealed class RandomHandlers(Service service, Dice dice)
 {
@@ -45,8 +45,8 @@ internal sealed class RandomHandlers(Service service, Dice dice)
         };
     }
 
-    /// <summary>Retries the parked messages of all subscriptions now and then. Another node than the one that runs it may be asked.</summary>
-    public void KeepRetrying() => service.After(dice.UpTo(40), () =>
+    /// <summary>Steers each subscription now and then, also through another node than the one that runs it.</summary>
+    public void KeepSteering() => service.After(dice.UpTo(40), () =>
     {
         foreach (var (node, key) in service.Nodes.SelectMany(node => node.Subscribers.Select(each => (node, each.Key))))
         {
@@ -59,7 +59,7 @@ internal sealed class RandomHandlers(Service service, Dice dice)
                 asked.Do(() => asked.Parts.Signal(new LogRequest(request)));
         }
 
-        KeepRetrying();
+        KeepSteering();
     });
 
     private bool IsOld(NodeLife life) => _isOld.TryGetValue(life, out var isOld) ? isOld : _isOld[life] = dice.Chance(50);

@@ -99,7 +99,7 @@ internal sealed class RandomService
                 node.Subscribe(SubscriptionKind.Plain, _topic);
         }
 
-        _handlers.KeepRetrying();
+        _handlers.KeepSteering();
 
         TimeSpan Work() => TimeSpan.FromMilliseconds(_dice.OneOf(0, 1, 1, 80, 80, 400));
     }
