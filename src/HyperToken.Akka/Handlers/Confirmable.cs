@@ -75,7 +75,7 @@ public abstract class Confirmable : INoSerializationVerificationNeeded
         Receipt?.Fail("The handler has asked for another attempt.", delay);
     }
 
-    /// <summary>Sets the message aside until an operator retries or skips it. Without a name or a group, it is dropped.</summary>
+    /// <summary>Holds the message back until an operator retries or skips it. Without a name or a group, it is dropped.</summary>
     /// <param name="reason">The cause that operators see. It is cut after 200 characters.</param>
     public void Park(string reason)
     {

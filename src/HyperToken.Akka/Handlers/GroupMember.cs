@@ -12,13 +12,15 @@ namespace HyperToken.Handlers;
 internal sealed class GroupMember(HyperTokenPeer peer, TopicsHandle topics, SubscriptionKey key, SubscriberSetup setup)
     : Subscriber(peer, key, setup)
 {
-    /// <summary>The topics give it its number, so it learns that from its first task.</summary>
+    /// <summary>It learns its member number from its first task.</summary>
     private Registration _registration = new(RegistrationKind.Member, key.Topic, key.Name);
 
     /// <summary>Takes a task, in the topics' actor.</summary>
     public void Deliver(TopicMessage message, OpenTask task)
     {
-        _registration = task.Member;
+        if (_registration != task.Member)
+            Do(static (worker, state, _) => state.Self.Introduce(state.Member, worker.Room), (Self: this, task.Member));
+
         if (topics.Reader.Read(message) is not { } read)
         {
             topics.Tell(new SettleTask(task, Outcome.Unreadable));
@@ -31,12 +33,15 @@ internal sealed class GroupMember(HyperTokenPeer peer, TopicsHandle topics, Subs
         Add(task.ToJob(new HostRef(Incoming.Of(message, read) with { Lease = lease, Stamp = stamp })));
     }
 
-    public void ReportGap(SubscriptionGap gap) => Add(new Job(new HostRef(new object()), new HostRef(new Incoming(gap))) { IsNotice = true });
+    public void ReportGap(LogGap gap) =>
+        Add(new Job(NamedJobs.IdOf(gap), new HostRef(new Incoming(SubscriptionGap.Of(Key, gap)))) { IsNotice = true });
 
     public override void Settle(Job job, Outcome outcome)
     {
         if (job.Id.Target is OpenTask task)
             topics.Tell(new SettleTask(task, outcome));
+        else if (NamedJobs.SignalOf(Key, job, outcome) is { } heard)
+            TellLog(heard);
     }
 
     public override void OnRoom(int room) => topics.Tell(new SetRoom(_registration, room));
@@ -56,5 +61,15 @@ internal sealed class GroupMember(HyperTokenPeer peer, TopicsHandle topics, Subs
 
     protected override void OnAbandoned() => topics.Tell(new RemoveStopped(new HostRef(this)));
 
-    protected override void OnClosed() => topics.Feeders.Remove(Feeder);
+    protected override void OnClosed()
+    {
+        topics.Feeders.Remove(Feeder);
+        topics.GroupTypes.Remove(this);
+    }
+
+    private void Introduce(Registration member, int room)
+    {
+        _registration = member;
+        OnRoom(room);
+    }
 }

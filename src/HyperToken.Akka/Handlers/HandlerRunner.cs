@@ -40,17 +40,34 @@ internal sealed class HandlerRunner<T>(
         {
             await handler(message, receipt.Cancellation).ConfigureAwait(false);
             if (message is { RetryDelay: null, ParkReason: null })
-                message.Confirm();
+                Confirm(message, receipt);
 
             MessageTraces.EndProcess(span, message, failure: null);
         }
         catch (Exception failure)
         {
+            // The worker knows why it has cancelled an attempt.
             if (failure is not OperationCanceledException || !receipt.IsCancelled)
-                _log.Error(failure, "The handler of {Subscription} has failed on message {Id} in attempt {Attempt}", subscriber.Key, message.Id, message.Attempt);
+            {
+                _log.Error(
+                    failure, "The handler of {Subscription} has failed on message {Id} in attempt {Attempt}",
+                    subscriber.Key, message.Id, message.Attempt);
+                receipt.Fail($"{failure.GetType().Name}: {failure.Message}", pause: null);
+            }
 
-            receipt.Fail($"{failure.GetType().Name}: {failure.Message}", pause: null);
             MessageTraces.EndProcess(span, message, failure);
+        }
+    }
+
+    private void Confirm(Confirmable message, Receipt receipt)
+    {
+        message.Confirm();
+        if (receipt.Cancellation.IsCancellationRequested)
+        {
+            subscriber.Peer.Extension.Limits.WarnOf(
+                $"late {subscriber.Key}",
+                $"The handler of {subscriber.Key} has returned from message {message.Id} after it was cancelled, which confirms the message. " +
+                "To give up, it has to throw. For long work, raise the Timeout or call InProgress.");
         }
     }
 

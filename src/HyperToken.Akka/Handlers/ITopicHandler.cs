@@ -6,6 +6,8 @@ public interface ITopicHandler<T>
 {
     /// <summary>Handles a message. Returning confirms it, unless it was retried or parked. After an exception it comes again.</summary>
     /// <param name="message">The message.</param>
-    /// <param name="cancellationToken">Is cancelled when the attempt is overdue, or when somebody else may get the message.</param>
+    /// <param name="cancellationToken">
+    /// Is cancelled when the attempt is overdue, or when somebody else may get the message. To give up, throw: returning still confirms.
+    /// </param>
     Task HandleAsync(Confirmable<T> message, CancellationToken cancellationToken);
 }

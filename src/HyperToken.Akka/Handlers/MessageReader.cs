@@ -26,13 +26,13 @@ internal sealed class MessageReader<T>(Subscriber subscriber, Action<Subscriptio
             else if (receipt.Incoming.Content is T)
                 return new Confirmable<T>(receipt);
             else
-                PassOver(receipt);
+                ConfirmOtherType(receipt);
         }
 
         return null;
     }
 
-    private void PassOver(Receipt receipt)
+    private void ConfirmOtherType(Receipt receipt)
     {
         receipt.Confirm();
         if (subscriber.Key is { Name.Length: > 0, IsTransient: false } && _otherTypes.Count < MaxWarnings && receipt.Incoming.Content.GetType() is var type && _otherTypes.Add(type))

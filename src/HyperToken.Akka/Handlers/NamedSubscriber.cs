@@ -53,7 +53,7 @@ internal sealed class NamedSubscriber(HyperTokenPeer peer, TopicsHandle? topics,
                 Add(JobOf(delivered));
                 break;
             case GapFound found:
-                Add(NoticeOf(NamedJobs.IdOf(found), SubscriptionGap.Of(Key, found.Gap)));
+                Add(NoticeOf(NamedJobs.IdOf(found.Gap), SubscriptionGap.Of(Key, found.Gap)));
                 break;
             case DeliveryWithdrawn withdrawn:
                 Withdraw(new HostRef(withdrawn.Delivery));
@@ -125,6 +125,4 @@ internal sealed class NamedSubscriber(HyperTokenPeer peer, TopicsHandle? topics,
     }
 
     private Job NoticeOf(HostRef id, SubscriptionGap gap) => new(id, new HostRef(new Incoming(gap))) { IsNotice = true, Key = Setup.KeyOf(gap) };
-
-    private void TellLog(NodeSignal request) => Peer.Actor.Tell(new NodeMessage(new LogRequest(request)), ActorRefs.NoSender);
 }

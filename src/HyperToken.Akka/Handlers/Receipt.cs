@@ -27,7 +27,7 @@ internal sealed class Receipt(Subscriber subscriber, Attempt attempt)
     public void Confirm() => subscriber.Do(static (worker, attempt, now) => worker.Confirm(attempt, now), attempt);
 
     /// <inheritdoc cref="Worker.Pass"/>
-    public void Pass() => subscriber.Do(static (worker, attempt, _) => worker.Pass(attempt), attempt);
+    public void Pass() => subscriber.Do(static (worker, attempt, now) => worker.Pass(attempt, now), attempt);
 
     public void Extend() => subscriber.Do(static (_, attempt, now) => Worker.Extend(attempt, now), attempt);
 
@@ -39,6 +39,13 @@ internal sealed class Receipt(Subscriber subscriber, Attempt attempt)
     public void Cancel()
     {
         subscriber.Feeder?.ProbeAgain(this);
+        if (Source.IsCancellationRequested && attempt.IsRunning)
+        {
+            subscriber.Peer.Extension.Limits.WarnOf(
+                $"hangs {subscriber.Key}",
+                $"The handler of {subscriber.Key} is still at message {Incoming.Stamp}, although that attempt was cancelled. " +
+                "It takes no other in its place, and later messages with the same key wait.");
+        }
 
         // Unlike Cancel, it does not throw what the application's callbacks throw.
         _ = Source.CancelAsync();

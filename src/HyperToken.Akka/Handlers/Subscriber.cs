@@ -1,4 +1,5 @@
 using Akka.Actor;
+using HyperToken.Components;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Handlers;
 using HyperToken.Overlay.Log;
@@ -162,6 +163,8 @@ internal abstract class Subscriber : IWorkerOutput
 
     protected void Add(Job job) => Do(static (worker, job, now) => worker.Add(job, now), job);
 
+    protected void TellLog(NodeSignal request) => Peer.Actor.Tell(new NodeMessage(new LogRequest(request)), ActorRefs.NoSender);
+
     protected void OnBegun() => _begun.TrySetResult(null);
 
     protected void OnRefused(Exception cause)
@@ -194,7 +197,7 @@ internal abstract class Subscriber : IWorkerOutput
     {
         var now = Peer.Extension.Clock.Now;
         if (passed is not null)
-            _worker.Pass(passed.Attempt);
+            _worker.Pass(passed.Attempt, now);
 
         var attempt = _worker.Take(now);
         var receipt = attempt is null ? null : new Receipt(this, attempt);

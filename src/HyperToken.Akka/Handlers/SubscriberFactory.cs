@@ -10,6 +10,9 @@ internal sealed class SubscriberFactory<T>
 {
     private const int MaxConcurrency = 1024;
 
+    /// <summary>No operator can skip a message of a subscription without a name.</summary>
+    private const int UnnamedAttempts = 3;
+
     private readonly HyperTokenTopics _topics;
     private readonly string _topic;
     private readonly SubscriptionOptions<T> _options;
@@ -49,7 +52,8 @@ internal sealed class SubscriberFactory<T>
         var plain = new Registration(LoggedTopic.HasWildcard(_topic) ? RegistrationKind.Pattern : RegistrationKind.Topic, _topic);
         return _options switch
         {
-            { Group: { } group } => new GroupMember(peer, handle, new SubscriptionKey(LoggedName, group) { IsGroup = true }, setup),
+            { Group: { } group } =>
+                handle.GroupTypes.Add(new GroupMember(peer, handle, new SubscriptionKey(LoggedName, group) { IsGroup = true }, setup), typeof(T)),
             { Name: { } name } => new NamedSubscriber(peer, handle, new SubscriptionKey(LoggedName, name), setup),
             _ when IsPlain => new PlainSubscriber(peer, handle, plain, setup with { Window = _options.BufferSize }),
             _ => new NamedSubscriber(peer, handle, new SubscriptionKey(LoggedName, $"unnamed-{Guid.NewGuid():N}") { IsTransient = true }, setup),
@@ -72,7 +76,7 @@ internal sealed class SubscriberFactory<T>
             MaxRunning = runsSideBySide ? _options.Concurrency : 1,
             MaxUnconfirmed = _options.Concurrency,
             NeedsOrder = _options.OrderBy is not null,
-            MaxAttempts = _options.MaxAttempts ?? int.MaxValue,
+            MaxAttempts = _options.MaxAttempts ?? (_options.KeepsPlace ? int.MaxValue : UnnamedAttempts),
             Backoff = _options.Backoff,
             MaxBackoff = _options.MaxBackoff,
             Timeout = timeout == Timeout.InfiniteTimeSpan ? null : timeout,
@@ -88,11 +92,12 @@ internal sealed class SubscriberFactory<T>
         };
     }
 
+    /// <summary>The hash stands for the key, which a handler might change. Two keys with one hash only share their order.</summary>
     private object? KeyOf(object content)
     {
         try
         {
-            return content is T message ? _options.OrderBy!(message) : null;
+            return content is T message ? _options.OrderBy!(message)?.GetHashCode() : null;
         }
         catch (Exception failure)
         {

@@ -18,7 +18,8 @@ public sealed record SubscriptionOptions<T>
 
     /// <summary>
     /// Returns a message's key. Messages with equal keys are handled one after the other, in their publisher's order, and the others side by
-    /// side. A null key asks for no order. The function has to be quick, and the same in all members of a group.
+    /// side. A null key asks for no order. Keys need value equality, as strings, numbers and records have it. The function has to be quick,
+    /// and the same in all members of a group.
     /// </summary>
     public Func<T, object?>? OrderBy { get; init; }
 
@@ -28,7 +29,10 @@ public sealed record SubscriptionOptions<T>
     /// </summary>
     public int Concurrency { get; init; } = 1;
 
-    /// <summary>A message is parked when it has failed so often. By default it comes again for ever.</summary>
+    /// <summary>
+    /// A message is parked when it has failed so often. By default it comes again for ever; without a name or a group, it is dropped after
+    /// three attempts.
+    /// </summary>
     public int? MaxAttempts { get; init; }
 
     /// <summary>The pause after the first failure, by default a second. It doubles with each further one.</summary>

@@ -2,7 +2,7 @@ using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Topics;
 
-/// <summary>Names a named subscription or a group for a <see cref="SubscriptionAdmin"/>.</summary>
+/// <summary>Names a named subscription or a group for an <see cref="ISubscriptionAdmin"/>.</summary>
 public sealed record SubscriptionId
 {
     private SubscriptionId(string topic, string name)

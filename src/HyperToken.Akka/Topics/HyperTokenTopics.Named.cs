@@ -9,7 +9,7 @@ namespace HyperToken.Topics;
 public sealed partial class HyperTokenTopics
 {
     /// <inheritdoc />
-    public SubscriptionAdmin Subscriptions => new(Peer, Handle.Reader);
+    public ISubscriptionAdmin Subscriptions => new SubscriptionAdmin(Peer, Handle.Reader);
 
     /// <inheritdoc />
     public IAsyncEnumerable<Confirmable<T>> ReadAsync<T>(string topic, SubscriptionOptions<T> options, CancellationToken cancellationToken = default)

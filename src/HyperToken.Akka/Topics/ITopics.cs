@@ -7,7 +7,7 @@ namespace HyperToken.Topics;
 public interface ITopics
 {
     /// <summary>Lists the named subscriptions and groups of all nodes, and retries, skips, rewinds and deletes.</summary>
-    SubscriptionAdmin Subscriptions => throw new NotSupportedException($"{GetType()} does not implement {nameof(Subscriptions)}.");
+    ISubscriptionAdmin Subscriptions => throw new NotSupportedException($"{GetType()} does not implement {nameof(Subscriptions)}.");
 
     /// <summary>
     /// Reads a topic or a pattern with <c>await foreach</c>. The subscription begins and ends with the loop, which also ends when the peer

@@ -56,7 +56,7 @@ internal sealed class TopicDeliverer(TopicReader reader, SlowSubscribers slow, P
     public object? KeyOf(TopicMessage message, HostRef member) =>
         reader.Read(message) is { } read ? MemberOf(member).Setup.KeyOf(read.Content) : QueuedJob.UnknownKey;
 
-    public void ReportGap(SubscriptionKey group, LogGap gap, HostRef member) => MemberOf(member).ReportGap(SubscriptionGap.Of(group, gap));
+    public void ReportGap(SubscriptionKey group, LogGap gap, HostRef member) => MemberOf(member).ReportGap(gap);
 
     public void StopMember(HostRef member) => MemberOf(member).Stop();
 

@@ -20,6 +20,8 @@ internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicRe
 {
     public required ActorFeeders Feeders { get; init; }
 
+    public GroupTypes GroupTypes { get; } = new();
+
     public required SlowSubscribers Slow { get; init; }
 
     /// <summary>

@@ -40,6 +40,9 @@ internal sealed class Job(HostRef id, HostRef content) : QueuedJob
 /// <summary>One delivery of a job to the subscriber.</summary>
 internal sealed class Attempt(Job job, Instant at)
 {
+    /// <summary>Its place among the attempts of its worker.</summary>
+    public LinkedListNode<Attempt> Node => field ??= new(this);
+
     public Job Job => job;
 
     /// <summary>Counts from 1.</summary>
@@ -52,13 +55,16 @@ internal sealed class Attempt(Job job, Instant at)
     /// <summary>The time from which its time-out counts.</summary>
     public Instant Since { get; set; } = at;
 
+    /// <summary>The time at which an attempt right before it was confirmed. It and all later ones may only have waited until then.</summary>
+    public Instant WaitedUntil { get; set; }
+
     /// <summary>Whether it has no outcome yet.</summary>
     public bool IsOpen { get; set; } = true;
 
     /// <summary>Whether the subscriber is at it, and has not gone on to other things.</summary>
     public bool IsRunning { get; set; } = true;
 
-    /// <summary>Whether the worker has ended it, because it was overdue or withdrawn.</summary>
+    /// <summary>Whether the subscriber was asked to give it up, because it was overdue or withdrawn.</summary>
     public bool IsCancelled { get; set; }
 
     /// <summary>Whatever the host keeps for it.</summary>

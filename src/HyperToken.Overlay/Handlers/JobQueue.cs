@@ -14,7 +14,7 @@ internal sealed class JobQueue<TJob>
     private readonly Dictionary<object, Queue<TJob>?> _lanes = [];
 
     /// <summary>The jobs from a barrier on.</summary>
-    private readonly Queue<TJob> _held = [];
+    private readonly Queue<TJob> _fromBarrier = [];
     private long _added;
     private int _admitted;
     private bool _isBarrierAdmitted;
@@ -27,7 +27,7 @@ internal sealed class JobQueue<TJob>
     public void Add(TJob job)
     {
         job.Order = ++_added;
-        _held.Enqueue(job);
+        _fromBarrier.Enqueue(job);
         Admit();
     }
 
@@ -71,7 +71,7 @@ internal sealed class JobQueue<TJob>
         _ = place == JobPlace.Ready ? _ready.Remove(job, out _, out _) : place == JobPlace.Paused && _paused.Remove(job, out _, out _);
         if (place is JobPlace.Ready or JobPlace.Paused or JobPlace.Taken && job.Key is { } key)
             ReleaseNext(key);
-        if (place is not (JobPlace.Held or JobPlace.Finished))
+        if (place is not (JobPlace.AtBarrier or JobPlace.Finished))
             _admitted--;
 
         Admit();
@@ -79,12 +79,12 @@ internal sealed class JobQueue<TJob>
 
     private void Admit()
     {
-        while (_held.TryPeek(out var job))
+        while (_fromBarrier.TryPeek(out var job))
         {
             var isBarrier = job.Key == QueuedJob.UnknownKey;
             if (job.Place != JobPlace.Finished && _admitted > 0 && (isBarrier || _isBarrierAdmitted))
                 return;
-            if (_held.Dequeue().Place == JobPlace.Finished)
+            if (_fromBarrier.Dequeue().Place == JobPlace.Finished)
                 continue;
 
             (_admitted, _isBarrierAdmitted, job.Place) = (_admitted + 1, isBarrier, JobPlace.InLane);
@@ -148,7 +148,7 @@ internal abstract class QueuedJob
 internal enum JobPlace
 {
     /// <summary>At or behind a barrier.</summary>
-    Held,
+    AtBarrier,
 
     /// <summary>Behind another job with its key.</summary>
     InLane,

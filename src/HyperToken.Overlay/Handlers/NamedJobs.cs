@@ -17,7 +17,7 @@ internal static class NamedJobs
     };
 
     /// <summary>Names the notice of a gap. Two gaps may be equal, so the box tells them apart.</summary>
-    public static HostRef IdOf(GapFound found) => new(new StrongBox<LogGap>(found.Gap));
+    public static HostRef IdOf(LogGap gap) => new(new StrongBox<LogGap>(gap));
 
     /// <summary>Returns the signal that tells the subscription of an outcome, or null if it needs none.</summary>
     public static NodeSignal? SignalOf(SubscriptionKey key, Job job, Outcome outcome) => (job.Id.Target, outcome.Kind) switch

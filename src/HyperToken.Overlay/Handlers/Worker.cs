@@ -21,12 +21,17 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     private readonly Dictionary<HostRef, Job> _jobs = [];
 
     /// <summary>The attempts that are open or running, oldest first.</summary>
-    private readonly List<Attempt> _attempts = [];
+    private readonly LinkedList<Attempt> _attempts = [];
+
+    /// <summary>Held attempts are open and run no more. Cancelled ones count while they still run.</summary>
     private (int Open, int Running, int Held, int Cancelled) _counts;
+
+    /// <summary>The moving average of the time from taking a message to confirming it.</summary>
     private TimeSpan? _usualTime;
-    private Instant _checkAt = Instant.Never;
+
+    /// <summary>Whether messages have waited too long, and the subscriber has not asked for one since. It wants none in advance then.</summary>
     private bool _isStuck;
-    private int _room = 1;
+    private Instant _checkAt = Instant.Never;
 
     public Instant NextDeadline => Instant.Min(_checkAt, _queue.NextDeadline);
 
@@ -34,6 +39,9 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     public int Count => _jobs.Count;
 
     public bool IsStopping { get; private set; }
+
+    /// <summary>How many of a group's messages the subscriber wants to have at once.</summary>
+    public int Room { get; private set; } = 1;
 
     /// <summary>Whether a subscriber that waits should call <see cref="Take"/>.</summary>
     public bool HasWork => HasRoom && (_queue.HasReady || _isStuck);
@@ -69,7 +77,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         }
         else if (attempt is not null)
         {
-            _attempts.Add(attempt);
+            _attempts.AddLast(attempt.Node);
             Tally(attempt, 1);
             CheckBy(DueAt(attempt));
         }
@@ -79,10 +87,12 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     }
 
     /// <summary>Notes that the subscriber has gone on from a message. It may still confirm it.</summary>
-    public void Pass(Attempt attempt)
+    public void Pass(Attempt attempt, Instant now)
     {
         if (!attempt.IsRunning)
             return;
+        if (attempt.IsCancelled)
+            FailOverdue(attempt, now);
 
         Change(attempt, attempt.IsOpen, isRunning: false);
         if (attempt is { IsOpen: false, Job.Place: JobPlace.Taken })
@@ -104,8 +114,8 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         if (attempt.IsOpen)
         {
             // Behind a router or a stash, later messages have only waited so far.
-            for (var later = _attempts.Count - 1; _counts.Held > 0 && _attempts[later] != attempt; later--)
-                Extend(_attempts[later], now);
+            if (_counts.Held > 0)
+                attempt.Node.Next?.Value.WaitedUntil = now;
 
             var taken = TimeSpan.FromTicks(Math.Min((now - attempt.TakenAt).Ticks, 2 * PrefetchTime.Ticks));
             _usualTime = (((_usualTime ?? taken) * 7) + taken) / 8;
@@ -128,7 +138,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     /// <summary>Fails the messages that the subscriber has gone on from without a confirmation, because it has forgotten them.</summary>
     public void FailHeld(string cause, Instant now)
     {
-        foreach (var attempt in _attempts.FindAll(each => !each.IsRunning))
+        foreach (var attempt in _attempts.Where(each => !each.IsRunning).ToArray())
             Fail(attempt, cause, pause: null, now);
     }
 
@@ -167,7 +177,10 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
             return;
 
         _checkAt = Instant.Never;
-        foreach (var attempt in _attempts.FindAll(each => DueAt(each) <= now && (each.IsOpen || each.IsCancelled)))
+        var waitedUntil = Instant.Zero;
+        foreach (var attempt in _attempts)
+            attempt.Since = Instant.Max(attempt.Since, waitedUntil = Instant.Max(waitedUntil, attempt.WaitedUntil));
+        foreach (var attempt in _attempts.Where(each => DueAt(each) <= now && (each.IsOpen || each.IsCancelled)).ToArray())
             OnOverdue(attempt, now);
         foreach (var attempt in _attempts.Where(each => each.IsOpen || each.IsCancelled))
             CheckBy(DueAt(attempt));
@@ -193,7 +206,17 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     {
         Extend(attempt, now);
         Cancel(attempt);
-        Fail(attempt, FormattableString.Invariant($"It was not confirmed within {rules.Timeout!.Value.TotalSeconds} s."), pause: null, now);
+
+        // A failure would let another member, or the next message with its key, run beside this attempt.
+        var wouldFreeKey = attempt.Job.IsOrdered || (attempt.Job.Key is not null && attempt.Number >= rules.MaxAttempts);
+        if (!attempt.IsRunning || !wouldFreeKey)
+            FailOverdue(attempt, now);
+    }
+
+    private void FailOverdue(Attempt attempt, Instant now)
+    {
+        if (attempt.IsOpen)
+            Fail(attempt, FormattableString.Invariant($"It was not confirmed within {rules.Timeout!.Value.TotalSeconds} s."), pause: null, now);
     }
 
     private void End(Attempt attempt, Instant now, Outcome outcome)
@@ -264,8 +287,13 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         Tally(attempt, -1);
         (attempt.IsOpen, attempt.IsRunning) = (isOpen, isRunning);
         Tally(attempt, 1);
-        if (!isOpen && !isRunning)
-            _attempts.Remove(attempt);
+        if (isOpen || isRunning)
+            return;
+
+        if (attempt.Node.Next?.Value is { } next)
+            next.WaitedUntil = Instant.Max(next.WaitedUntil, attempt.WaitedUntil);
+
+        _attempts.Remove(attempt.Node);
     }
 
     private void Tally(Attempt attempt, int step)
@@ -276,15 +304,17 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         _counts.Cancelled += attempt is { IsCancelled: true, IsRunning: true } ? step : 0;
     }
 
+    /// <summary>The room is what the subscriber holds, what it can work on, and what it fetches in advance.</summary>
     private void ReportRoom()
     {
-        // Powers of two change rarely, and each change costs a message.
         var free = rules.MaxRunning - _counts.Cancelled;
         var wanted = _usualTime is { } usual ? Math.Min(free * PrefetchTime.Ticks / Math.Max(1, usual.Ticks), MaxPrefetch) : 0;
+
+        // Each change costs a message, and a power of two changes rarely.
         var prefetch = wanted == 0 ? 0 : 1 << BitOperations.Log2((ulong)wanted);
         var room = IsStopping ? 0 : _isStuck ? _counts.Open : Math.Min(rules.MaxUnconfirmed, _counts.Held + free) + prefetch;
-        if (room != _room)
-            output.OnRoom(_room = room);
+        if (room != Room)
+            output.OnRoom(Room = room);
     }
 }
 
@@ -296,6 +326,6 @@ internal interface IWorkerOutput
     /// <summary>Asks the subscriber to give an attempt up. The call is repeated after each time-out for which that goes on running.</summary>
     void Cancel(Attempt attempt);
 
-    /// <summary>Says how many of a group's messages the subscriber wants to have at once. It begins with one.</summary>
+    /// <summary>Says that <see cref="Worker.Room"/> has changed.</summary>
     void OnRoom(int room);
 }

@@ -22,6 +22,7 @@ internal interface ITopicOutput
     /// <summary>Returns the key by which a member orders an object, or <see cref="QueuedJob.UnknownKey"/> if it cannot read that.</summary>
     object? KeyOf(TopicMessage message, HostRef member);
 
+    /// <summary>The answer is a <see cref="GapHeard"/>, when the application has got the gap.</summary>
     void ReportGap(SubscriptionKey group, LogGap gap, HostRef member);
 
     /// <summary>A member is leaving its group, and should begin nothing new.</summary>

@@ -179,14 +179,9 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     private void OnGroupSignal(SubscriberSignal signal)
     {
         if (signal is not GapFound found)
-        {
             _router.Groups.Find(signal.Key.Topic, signal.Key.Name)?.Handle(signal);
-        }
         else if (_subscribers.MemberOf(found.Key) is { Target: not null } member)
-        {
             _output.ReportGap(found.Key, found.Gap, member);
-            _context.Signal(new GapHeard(found.Key, found.Gap));
-        }
     }
 
     private void OnRequest(TopicRequest request)
@@ -244,9 +239,8 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
         if (request.StartsRouter)
             _router.Start();
 
-        _subscribers.Add(request.To, request.Subscriber, request.IsAtOnce);
-        if (request.To.Kind == RegistrationKind.Member && _router.Groups.Find(request.To.Name, request.To.Label) is { } group)
-            (group.Ago, group.OrderedBy) = (request.Ago, request.IsOrdered ? request.Subscriber : HostRef.None);
+        if (_subscribers.Add(request.To, request.Subscriber, request.IsAtOnce) is { Kind: RegistrationKind.Member } member)
+            _router.Groups.Find(member.Name, member.Label)!.OnOwnMember(member, request);
 
         _requests.OnAdded(request);
     }

@@ -38,7 +38,7 @@ internal sealed record LogFrame(LogMessage Message) : Frame
         && cursor.Streams.DistinctBy(each => each.Stream).Count() == cursor.Streams.Count
         && cursor.Streams.All(
             each => IsPlace(each.Stream, each.Read | each.Skipped | each.Lease | each.Start | each.ResumeAfter | each.ResumeTo)
-                && RangeSet.AreBounds(each.Done) && RangeSet.AreBounds(each.Aside)
+                && RangeSet.AreBounds(each.Done) && RangeSet.AreBounds(each.Unreadable)
                 && each.Failures.All(failure => failure is { Attempts: >= 0 and < int.MaxValue / 2, At: >= 0 }))
         && cursor.Gaps.Count <= MaxGaps && cursor.Gaps.All(gap => gap.Publisher.Length is 0 or PeerId.Size && gap.First <= gap.Last && gap.Last <= long.MaxValue);
 

@@ -151,7 +151,11 @@ internal sealed class SimulatedApplication(Service service, NodeLife life) : ITo
 
     object? ITopicOutput.KeyOf(TopicMessage message, HostRef member) => SubscriberOf(member).KeyOf(Read(message)!);
 
-    void ITopicOutput.ReportGap(SubscriptionKey group, LogGap gap, HostRef member) => SubscriberOf(member).Receive(gap);
+    void ITopicOutput.ReportGap(SubscriptionKey group, LogGap gap, HostRef member)
+    {
+        SubscriberOf(member).Receive(gap);
+        Parts.Signal(new GapHeard(group, gap));
+    }
 
     void ITopicOutput.StopMember(HostRef member) => SubscriberOf(member).Do(worker => worker.Stop());
 

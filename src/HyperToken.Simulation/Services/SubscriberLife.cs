@@ -65,7 +65,7 @@ internal sealed class SubscriberLife : IWorkerOutput
                 _worker.Add(JobOf(delivered), _life.Clock);
                 break;
             case GapFound found:
-                _worker.Add(new Job(NamedJobs.IdOf(found), new HostRef(found.Gap)) { IsNotice = true }, _life.Clock);
+                _worker.Add(new Job(NamedJobs.IdOf(found.Gap), new HostRef(found.Gap)) { IsNotice = true }, _life.Clock);
                 break;
             case DeliveryWithdrawn withdrawn:
                 _worker.Withdraw(new HostRef(withdrawn.Delivery));
@@ -217,7 +217,7 @@ internal sealed class SubscriberLife : IWorkerOutput
                     break;
             }
 
-            worker.Pass(attempt);
+            worker.Pass(attempt, _life.Clock);
         }));
     }
 }

@@ -10,6 +10,9 @@ public sealed class FailingActorTests() : HandlerTestKit("hypertoken.log.confirm
 {
     private readonly ConcurrentQueue<(int Number, bool IsMarked)> _begun = [];
 
+    /// <summary>Long messages wait for it. An actor system cannot stop before they end.</summary>
+    private readonly TaskCompletionSource _ended = new();
+
     private IEnumerable<int> Numbers => _begun.Select(each => each.Number);
 
     [Theory]
@@ -27,10 +30,49 @@ public sealed class FailingActorTests() : HandlerTestKit("hypertoken.log.confirm
     }
 
     [Fact]
+    public async Task A_member_that_has_failed_once_should_go_on_getting_work()
+    {
+        var topics = await HyperTokenTopics.StartAsync((await StartNetworkAsync(1, "hypertoken.log.confirm-timeout = 10 s"))[0]);
+        var afterwards = new TaskCompletionSource();
+        await StartAsync(topics, isGroup: true, order =>
+        {
+            _ = order.Message > 0 && afterwards.TrySetResult();
+            return order is { Message: 0, MayBeRepeated: false } ? throw new TimeoutException() : Confirm(order);
+        });
+        await PublishAsync(topics, 0, 1);
+        await UntilAsync(() => Assert.NotEmpty(_begun));
+        await StartAsync(topics, isGroup: true, Confirm);
+        await UntilAsync(() => Assert.Contains((0, true), _begun));
+
+        await PublishAsync(topics, 1, 50);
+        await afterwards.Task.WaitAsync(Patience);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_slow_message_that_is_confirmed_after_its_time_out_should_repeat_neither_itself_nor_those_behind_it(bool isGroup)
+    {
+        var topics = await HyperTokenTopics.StartAsync((await StartNetworkAsync(1, "hypertoken.log.confirm-timeout = 100 ms"))[0]);
+        var overdue = WarnedAsync($"'{Billing}'", "not confirmed");
+        await StartAsync(topics, isGroup, async order =>
+        {
+            await overdue;
+            order.Confirm();
+        });
+        await PublishAsync(topics, 0, 5);
+        await overdue;
+        await PublishAsync(topics, 5, 1);
+
+        await UntilAsync(() => Assert.Contains(5, Numbers));
+        await UntilAsync(() => Assert.Equal(Enumerable.Range(0, 6), Numbers.Order()));
+    }
+
+    [Fact]
     public async Task Members_that_join_should_get_the_messages_that_wait_behind_a_long_one()
     {
-        var (topics, never) = (await StartTopicsAsync(2), new TaskCompletionSource());
-        await StartAsync(topics[0], isGroup: true, _ => never.Task);
+        var topics = await StartTopicsAsync(2);
+        await StartAsync(topics[0], isGroup: true, _ => _ended.Task);
         await PublishAsync(topics[0], 0, 40);
         await UntilAsync(() => Assert.NotEmpty(_begun));
 
@@ -41,8 +83,8 @@ public sealed class FailingActorTests() : HandlerTestKit("hypertoken.log.confirm
     [Fact]
     public async Task A_fast_member_should_give_back_what_it_has_fetched_in_advance_when_a_message_takes_long()
     {
-        var (topics, never) = (await StartTopicsAsync(2), new TaskCompletionSource());
-        await StartAsync(topics[1], isGroup: true, order => order.Message == 100 ? never.Task : Confirm(order));
+        var topics = await StartTopicsAsync(2);
+        await StartAsync(topics[1], isGroup: true, order => order.Message == 100 ? _ended.Task : Confirm(order));
         await PublishAsync(topics[0], 0, 300);
         await UntilAsync(() => Assert.Contains(100, Numbers));
 
@@ -120,7 +162,7 @@ public sealed class FailingActorTests() : HandlerTestKit("hypertoken.log.confirm
     public async Task A_plain_subscriber_whose_mailbox_keeps_growing_should_be_named()
     {
         var topics = (await StartTopicsAsync(1))[0];
-        await topics.SubscribeAsync(Orders, Sys.ActorOf(Props.Create(() => new Stuck()), "stuck"));
+        await topics.SubscribeAsync(Orders, Sys.ActorOf(Props.Create(() => new Stuck(_ended.Task)), "stuck"));
         var warned = WarnedAsync("/user/stuck", "cannot keep up with topic 'orders'");
         await UntilAsync(async () =>
         {
@@ -128,6 +170,12 @@ public sealed class FailingActorTests() : HandlerTestKit("hypertoken.log.confirm
             Assert.True(warned.IsCompleted);
         });
         await warned;
+    }
+
+    protected override void AfterAll()
+    {
+        _ended.SetResult();
+        base.AfterAll();
     }
 
     private static Task Confirm(Confirmable order)
@@ -191,6 +239,6 @@ public sealed class FailingActorTests() : HandlerTestKit("hypertoken.log.confirm
 
     private sealed class Stuck : ReceiveActor
     {
-        public Stuck() => ReceiveAnyAsync(_ => new TaskCompletionSource().Task);
+        public Stuck(Task ended) => ReceiveAnyAsync(_ => ended);
     }
 }

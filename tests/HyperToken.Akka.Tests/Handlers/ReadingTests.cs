@@ -230,6 +230,47 @@ public sealed class ReadingTests : HandlerTestKit
     }
 
     [Fact]
+    public async Task A_member_should_use_its_whole_concurrency_before_it_has_confirmed_anything()
+    {
+        var topics = (await StartTopicsAsync(1))[0];
+        var got = await CollectAsync<int>(topics, Orders, new() { Group = Billing, Concurrency = 8 }, (_, stop) => Task.Delay(Timeout.Infinite, stop));
+        await PublishAsync(topics, 0, 8);
+        Assert.All(await TakeAsync(got, 8), each => Assert.Equal(1, each.Attempt));
+    }
+
+    [Fact]
+    public async Task A_group_should_keep_an_order_from_the_moment_that_a_member_on_the_dispatchers_node_asks_for_one()
+    {
+        var topics = (await StartTopicsAsync(1))[0];
+        var unordered = await topics.HandleAsync<int>(Orders, new() { Group = Billing, Backoff = Moment }, (_, _) => throw new TimeoutException());
+        await PublishAsync(topics, 0, 20);
+        var got = await CollectAsync<int>(topics, Orders, new() { Group = Billing, OrderBy = _ => "all" });
+        await unordered.DisposeAsync();
+        Assert.Equal(Enumerable.Range(0, 20), (await TakeAsync(got, 20)).Select(each => each.Message));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_handler_without_a_name_should_drop_a_message_after_three_attempts_and_go_on(bool hasStart)
+    {
+        var topics = (await StartTopicsAsync(1))[0];
+        var options = new SubscriptionOptions<int> { Start = hasStart ? SubscriptionStart.Beginning : default, Backoff = Moment };
+        var got = await CollectAsync(topics, Orders, options, (order, _) => order.Message == 0 ? throw new FormatException() : Task.CompletedTask);
+        await PublishAsync(topics, 0, 2);
+        Assert.Equal([0, 0, 0, 1], (await TakeAsync(got, 4)).Select(each => each.Message));
+        await WarnedAsync("drops", "FormatException");
+    }
+
+    [Fact]
+    public async Task A_member_that_would_confirm_the_messages_of_another_one_unhandled_should_be_refused()
+    {
+        var topics = (await StartTopicsAsync(1))[0];
+        await CollectAsync<Order>(topics, Orders, new() { Group = Billing });
+        await Assert.ThrowsAsync<InvalidOperationException>(() => CollectAsync<int>(topics, Orders, new() { Group = Billing }));
+    }
+
+    [Fact]
     public async Task Wrong_options_should_fail_at_the_call()
     {
         var topics = (await StartTopicsAsync(1))[0];

@@ -138,6 +138,24 @@ public sealed class FailingHandlerTests : HandlerTest
     }
 
     [Fact]
+    public void An_overdue_handler_should_keep_its_key_until_it_returns()
+    {
+        var keyed = new SimulatedHandler
+        {
+            Rules = new() { NeedsOrder = true, Timeout = TimeSpan.FromSeconds(1) },
+            KeyOf = message => (int)message.Number % 2,
+            React = (message, attempt) => (message.Number, attempt) == (1, 1) ? new(HandlerEnd.Forgets, TimeSpan.FromSeconds(20)) : default,
+        };
+        SimulatedSubscriber[] members = [Handle(Member(), isGroup: true, keyed), Handle(Member(), isGroup: true, keyed)];
+        PublishObjects(Service.Nodes[0], 6);
+        Run(19);
+        Assert.Equal([2, 4, 6], ConfirmedBy(members));
+
+        Run(3);
+        Assert.Equal(Enumerable.Range(1, 6), ConfirmedBy(members));
+    }
+
+    [Fact]
     public void A_member_that_needs_an_order_should_wait_and_say_why_while_its_dispatcher_keeps_none()
     {
         var (unordered, node) = (Handle(Member(), isGroup: true), Member());

@@ -131,7 +131,7 @@ internal sealed class LogReader(
 
     private LogEntry? NextOf(Track track)
     {
-        for (track.PassDone(); track.IsBehind; track.PassDone())
+        for (track.SkipDone(); track.IsBehind; track.SkipDone())
         {
             var entry = ReadAhead(track);
             if (entry?.First <= track.Next)
@@ -187,9 +187,9 @@ internal sealed class LogReader(
             return false;
 
         // These were reported when they could not be read.
-        if (hole.Last <= track.Aside.EndOfRangeWith(hole.First))
+        if (hole.Last <= track.Unreadable.EndOfRangeWith(hole.First))
         {
-            track.Aside.Remove(hole.First, hole.Last);
+            track.Unreadable.Remove(hole.First, hole.Last);
             track.MarkRead(hole.Last);
             return true;
         }

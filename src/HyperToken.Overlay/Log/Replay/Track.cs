@@ -11,7 +11,7 @@ internal readonly record struct Position(ulong Read, ulong Skipped)
 /// <summary>One reader's progress in one stream.</summary>
 internal sealed class Track(LogStream stream)
 {
-    public const int MaxAsideRanges = 256;
+    public const int MaxUnreadableRanges = 256;
 
     public LogStream Stream => stream;
 
@@ -46,13 +46,13 @@ internal sealed class Track(LogStream stream)
     public RangeSet Done { get; set; } = new();
 
     /// <summary>The messages that could not be read. Each life tries them again, but none waits for them.</summary>
-    public RangeSet Aside { get; set; } = new();
+    public RangeSet Unreadable { get; set; } = new();
 
     /// <summary>The failures of an earlier life, until the reader reaches their messages.</summary>
     public Dictionary<ulong, Failure> Failures { get; } = [];
 
     /// <summary>The last message that a hole at the position can include.</summary>
-    public ulong HoleLimit => Math.Min(Done.First - 1, Aside.EndOfRangeWith(Next) ?? ulong.MaxValue);
+    public ulong HoleLimit => Math.Min(Done.First - 1, Unreadable.EndOfRangeWith(Next) ?? ulong.MaxValue);
 
     /// <summary>Whether the subscriber has got messages of this stream, and so would have to hear that its end is lost.</summary>
     public bool AwaitsEnd { get; set; }
@@ -62,7 +62,7 @@ internal sealed class Track(LogStream stream)
     public void BeginAfter(ulong number) => Seek(Position with { Skipped = Start = number });
 
     /// <summary>Moves past the messages that are done. Returns true if there were any.</summary>
-    public bool PassDone()
+    public bool SkipDone()
     {
         var before = Next;
         while (Done.First <= Next)

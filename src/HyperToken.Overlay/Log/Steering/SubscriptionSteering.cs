@@ -118,7 +118,9 @@ internal sealed class SubscriptionSteering(
             HasStarts = true,
             IsDeleted = request is DeleteSubscription,
             IsRewound = request is RewindSubscription,
-            MarkUntil = request is RewindSubscription ? long.MaxValue : 0,
+
+            // An earlier version takes a deleted cursor for one that has read nothing.
+            MarkUntil = long.MaxValue,
         };
         keepers.Replace(cursor, [.. survey.Peers], hasAll => context.Answer(request.Caller, hasAll ? null : new SteeringRefused(
             "Not every node has taken the new cursor. List the subscriptions to see whether it holds, or try again.")));

@@ -44,7 +44,7 @@ internal sealed class CursorLineage
         // It begins at the time, so that this life also wins over one whose last save it has not found.
         _earlierVersion = found?.Version ?? 0;
         _firstVersion = _head.Version = Math.Max(_earlierVersion + VersionsPerLife, (ulong)context.Now.Micros);
-        if (found is null)
+        if (found is null or { IsDeleted: true })
             return;
 
         foreach (var saved in found.Streams)

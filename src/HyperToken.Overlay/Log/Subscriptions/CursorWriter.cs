@@ -33,6 +33,10 @@ internal sealed class CursorWriter(
 
     public Instant NextDeadline => IsSaving ? Instant.Never : _saveAt;
 
+    /// <summary>The log may have forgotten the stream of a message that is still parked.</summary>
+    private IEnumerable<Track> Tracks =>
+        reader.Tracks.Concat(window.All.Select(delivery => delivery.Track).Distinct()).DistinctBy(track => track.Stream.Id);
+
     /// <summary>Has the next save begin without the usual pause.</summary>
     public void Hurry()
     {
@@ -55,7 +59,7 @@ internal sealed class CursorWriter(
         _saveAt = context.Now + Interval;
         var cursor = lineage.NextVersion(isRunning: wantsMore);
         var unconfirmed = window.All.ToLookup(delivery => delivery.Track);
-        foreach (var track in reader.Tracks)
+        foreach (var track in Tracks)
         {
             // A shorter lease holds from now on, and a longer one only when it is saved.
             var lease = track.Lease;
@@ -65,9 +69,7 @@ internal sealed class CursorWriter(
             cursor.Streams.Add(SavedTrack.Of(track, [.. unconfirmed[track]]));
         }
 
-        foreach (var failure in cursor.Streams.SelectMany(saved => saved.Failures).OrderBy(each => !each.IsParked).Skip(MaxCauses))
-            failure.Cause = "";
-
+        Shorten(cursor);
         cursor.Gaps.Add(gaps.All.Select(gap => gap.ToSaved()));
         LogPeer[] current = [.. keepers.CurrentOf(cursor.Name)];
         if (_saved is { } saved && SaysTheSame(saved.Cursor, cursor) && saved.Keepers.SequenceEqual(current)
@@ -79,6 +81,23 @@ internal sealed class CursorWriter(
             OnSaved(cursor, current, isSaved: true);
         else
             keepers.Save(cursor, isSaved => OnSaved(cursor, current, isSaved));
+    }
+
+    /// <summary>Keepers take no cursor that is longer than a frame. It can do without causes and attempts.</summary>
+    private void Shorten(Cursor cursor)
+    {
+        var failures = cursor.Streams.SelectMany(saved => saved.Failures).OrderBy(each => !each.IsParked).ToArray();
+        foreach (var failure in failures.Skip(MaxCauses))
+            failure.Cause = "";
+        if (failures.Length == 0 || cursor.CalculateSize() <= context.Peer.Broadcast.MaxFramePayloadBytes / 2)
+            return;
+
+        foreach (var saved in cursor.Streams)
+        {
+            CursorFailure[] parked = [.. saved.Failures.Where(each => each.IsParked).Select(each => new CursorFailure(each) { Cause = "" })];
+            saved.Failures.Clear();
+            saved.Failures.Add(parked);
+        }
     }
 
     private static bool SaysTheSame(Cursor one, Cursor other) =>
@@ -108,7 +127,7 @@ internal sealed class CursorWriter(
             return;
 
         HasBegun = true;
-        foreach (var track in reader.Tracks)
+        foreach (var track in Tracks)
             track.Lease.Granted = track.Lease.Asked;
     }
 }

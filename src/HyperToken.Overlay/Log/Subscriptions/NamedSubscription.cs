@@ -119,9 +119,9 @@ internal sealed class NamedSubscription
 
     public SubscriptionReport Report()
     {
-        var confirmed = _window.Open.Where(delivery => delivery.Failure is null).ToLookup(delivery => delivery.Track, delivery => delivery.Before.Next);
+        var unconfirmed = _window.Open.Where(delivery => delivery.Failure is null).ToLookup(delivery => delivery.Track, delivery => delivery.Before.Next);
         var tracks = _running?.Reader.Tracks ?? [];
-        var behind = tracks.Sum(track => Math.Max(0, (double)track.Stream.Last + 1 - confirmed[track].Append(track.Next).Min()));
+        var behind = tracks.Sum(track => Math.Max(0, (double)track.Stream.Last + 1 - unconfirmed[track].Append(track.Next).Min()));
         var oldest = tracks.Where(track => track.IsBehind)
             .Select(track => Instant.Max(track.NextAt, Instant.Max(track.Stream.FirstAt, _running!.Reader.Start.Since)))
             .Concat(_window.Open.Select(delivery => delivery.At))
@@ -178,7 +178,9 @@ internal sealed class NamedSubscription
         }
 
         _readers.Close(running.Reader);
-        foreach (var delivery in _window.All.ToArray())
+
+        // The latest goes first, or a subscriber could take it when the one before is withdrawn.
+        foreach (var delivery in _window.All.Reverse())
             _subscriber.Skip(delivery);
 
         // The copy knows nothing of the messages that this life has delivered.
@@ -284,7 +286,7 @@ internal sealed class NamedSubscription
 
             track.MarkRead(message.Sequence);
             lease.Progress.Add(1, _context.Now);
-            if (track.PassDone())
+            if (track.SkipDone())
                 break;
         }
 

@@ -13,7 +13,7 @@ internal static class SavedTrack
     /// <param name="unconfirmed">Its messages that are open or parked.</param>
     public static CursorStream Of(Track track, IReadOnlyList<Delivery> unconfirmed)
     {
-        var done = RangeSet.Of(track.Done.Bounds.Concat(track.Aside.Bounds));
+        var done = RangeSet.Of(track.Done.Bounds.Concat(track.Unreadable.Bounds));
         done.Add(1, track.Position.Read);
         foreach (var delivery in unconfirmed)
             done.Remove(delivery.Message.Sequence, delivery.Message.Sequence);
@@ -38,7 +38,7 @@ internal static class SavedTrack
             Start = track.Start,
             AwaitsEnd = track.AwaitsEnd,
             Done = { done.Bounds.Take(2 * (DeliveryWindow.MaxOpen + DeliveryWindow.MaxParked)) },
-            Aside = { track.Aside.Bounds },
+            Unreadable = { track.Unreadable.Bounds },
             Failures = { failures },
         };
     }
@@ -52,19 +52,19 @@ internal static class SavedTrack
 
         // An earlier version does not say where it began, so it may have skipped everything up to its position.
         (track.Start, track.AwaitsEnd) = (hasStart ? saved.Start : track.Position.Next - 1, saved.AwaitsEnd);
-        (track.Done, track.Aside) = (DoneOf(saved), RangeSet.Of(saved.Aside));
+        (track.Done, track.Unreadable) = (DoneOf(saved), RangeSet.Of(saved.Unreadable));
         track.Lease.Use(saved.Lease);
         foreach (var failure in saved.Failures)
             track.Failures[failure.Number] = Read(failure);
 
-        if (track.Aside.IsEmpty)
+        if (track.Unreadable.IsEmpty)
             return;
 
-        track.Done.Add(track.Aside.First, saved.Read);
-        foreach (var (first, last) in track.Aside.Ranges)
+        track.Done.Add(track.Unreadable.First, saved.Read);
+        foreach (var (first, last) in track.Unreadable.Ranges)
             track.Done.Remove(first, last);
-        if (track.Aside.First < track.Next)
-            track.Seek(new Position(track.Aside.First - 1, Skipped: 0));
+        if (track.Unreadable.First < track.Next)
+            track.Seek(new Position(track.Unreadable.First - 1, Skipped: 0));
     }
 
     /// <summary>Returns the messages beyond the position that the subscription needs no more.</summary>

@@ -62,7 +62,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     public void Deliver(Delivery delivery)
     {
         var (track, number) = (delivery.Track, delivery.Message.Sequence);
-        track.Aside.Remove(number, number);
+        track.Unreadable.Remove(number, number);
         if (track.Failures.Remove(number, out var failure))
             (delivery.Failure, delivery.IsMarked) = (failure, true);
 
@@ -80,14 +80,19 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         foreach (var delivery in _awaitsReturns ? window.Open : [])
             _toOffer.Enqueue(delivery);
 
-        // The lease for them was given back while there was no subscriber.
-        for (_awaitsReturns = false; _toOffer.TryPeek(out var next) && next.Message.Sequence <= next.Track.Lease.Granted; _toOffer.Dequeue())
+        for (_awaitsReturns = false; _toOffer.TryPeek(out var next); _toOffer.Dequeue())
         {
-            if (window.Find(next.Number) is { IsOut: false, IsParked: false })
-                Offer(next);
+            if (window.Find(next.Number) is not { IsOut: false, IsParked: false })
+                continue;
+
+            // The lease was given back while there was no subscriber.
+            if (next.Message.Sequence > next.Track.Lease.Granted)
+                return false;
+
+            Offer(next);
         }
 
-        return _toOffer.Count == 0;
+        return true;
     }
 
     public void Settle(long number, Outcome outcome)
@@ -106,6 +111,12 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
             case OutcomeKind.Confirmed:
                 // A late confirmation may come from an earlier subscriber, while the present one has the message too.
                 Remove(delivery, isWithdrawn: delivery.Offers > 1);
+                break;
+            case OutcomeKind.Parked when key.IsTransient:
+                Remove(delivery, isWithdrawn: false);
+                context.Counters.Dropped++;
+                context.Warn("parks without a name", $"A reader of '{key.ShownTopic}' drops message {delivery.Stamp}, " +
+                    $"because only a name or a group can park one. {outcome.Cause}");
                 break;
             case OutcomeKind.Failed or OutcomeKind.Parked:
                 OnFailed(delivery, outcome);
@@ -196,13 +207,13 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     /// <summary>The subscription goes on, because the message would hold up all later ones. The next process may be able to read it.</summary>
     private void OnUnreadable(Delivery delivery)
     {
-        var (message, aside) = (delivery.Message, delivery.Track.Aside);
+        var (message, unreadable) = (delivery.Message, delivery.Track.Unreadable);
         Remove(delivery, isWithdrawn: false);
-        aside.Add(message.Sequence, message.Sequence);
-        if (aside.Ranges.Count > Track.MaxAsideRanges)
+        unreadable.Add(message.Sequence, message.Sequence);
+        if (unreadable.Ranges.Count > Track.MaxUnreadableRanges)
         {
-            aside.Remove(aside.First, aside.Ranges[0].Last);
-            context.Warn($"aside {key}", $"Subscription {key} has too many unreadable messages, and will not offer the oldest again.");
+            unreadable.Remove(unreadable.First, unreadable.Ranges[0].Last);
+            context.Warn($"too many unreadable {key}", $"Subscription {key} has too many unreadable messages, and will not offer the oldest again.");
         }
 
         // A named subscriber has put the gap in the place of the message itself.

@@ -21,6 +21,13 @@ internal sealed class GroupDispatcher(
     private static readonly TimeSpan TakeOverAfter = 2 * GroupTasks.LeaseTime;
 
     private readonly Instant _joinedAt = context.Now;
+
+    /// <summary>This node's members that tell the keys of the messages. While there is one, the group keeps their order.</summary>
+    private readonly Dictionary<Registration, HostRef> _ordering = [];
+
+    /// <summary>The one of them with which the subscription has begun, or none.</summary>
+    private HostRef _orderedBy;
+    private TimeSpan _ago;
     private Phase _phase;
     private ulong _claimSync;
     private Instant _retryAt;
@@ -40,14 +47,8 @@ internal sealed class GroupDispatcher(
     /// <summary>Null while the group's subscription does not run here.</summary>
     public GroupJobs? Jobs { get; private set; }
 
-    /// <summary>How far in the past the group begins if it has no cursor.</summary>
-    public TimeSpan Ago { private get; set; }
-
-    /// <summary>The member of this node that tells the keys of the messages, or none if the group keeps no order.</summary>
-    public HostRef OrderedBy { private get; set; }
-
     /// <summary>Whether this node has to dispatch, and has not saved the group's cursor yet.</summary>
-    public bool IsAboutToBegin => IsOldest && _phase != Phase.Running;
+    public bool IsAboutToBegin => IsOldest && (_phase != Phase.Running || HasOtherOrder);
 
     private bool IsStopping => _phase == Phase.Stopping;
 
@@ -64,10 +65,19 @@ internal sealed class GroupDispatcher(
         Members.Select(member => member.Node.Session?.ReachedAt ?? Instant.Never).DefaultIfEmpty(Instant.Never).Min()
         + (context.Self.Member.Length > 0 ? TakeOverAfter : context.Repair.Window);
 
+    private bool HasOtherOrder => Jobs?.IsOrdered == (_ordering.Count == 0);
+
     private Registration Claim => new(RegistrationKind.Dispatcher, key.Topic, key.Name);
 
     /// <summary>Members of a cluster come first, because they keep each other's cursors.</summary>
     private bool IsOldest => Members.Select(member => member.Node).MinBy(node => (node.Member.Length == 0, node.Life, node.Id.Prefix)) == context.Self;
+
+    public void OnOwnMember(Registration member, AddSubscriber request)
+    {
+        _ago = request.Ago;
+        if (request.IsOrdered)
+            _ordering[member] = request.Subscriber;
+    }
 
     /// <summary>Takes a signal of the group's subscription.</summary>
     public void Handle(SubscriberSignal signal)
@@ -75,8 +85,7 @@ internal sealed class GroupDispatcher(
         switch (signal)
         {
             case MessageDelivered delivered:
-                var isOrdered = OrderedBy != HostRef.None;
-                Jobs?.Add(delivered, isOrdered, isOrdered ? output.KeyOf(delivered.Message, OrderedBy) : null);
+                Jobs?.Add(delivered, Jobs.IsOrdered ? output.KeyOf(delivered.Message, _orderedBy) : null);
                 break;
             case DeliveryWithdrawn withdrawn:
                 Jobs?.Withdraw(withdrawn.Delivery);
@@ -100,6 +109,9 @@ internal sealed class GroupDispatcher(
     /// <summary>Takes the next step. Returns false when this node has nothing to do with the group any more.</summary>
     public bool Advance()
     {
+        foreach (var gone in _ordering.Keys.Where(member => registry.Find(context.Self, member) is null))
+            _ordering.Remove(gone);
+
         switch (_phase)
         {
             case Phase.Following when IsOldest && context.HasCome(_retryAt):
@@ -112,10 +124,13 @@ internal sealed class GroupDispatcher(
                 (_phase, Jobs) = (Phase.Following, null);
                 break;
             case Phase.Claiming when IsUncontested():
-                (_phase, Jobs) = (Phase.Starting, new GroupJobs(context, tasks, this));
-                context.Signal(new LogRequest(new StartSubscription(Key, HostRef.None, _joinedAt, Ago) { Window = DeliveryWindow.MaxOpen }));
+                (_phase, Jobs) = (Phase.Starting, new GroupJobs(context, tasks, this) { IsOrdered = _ordering.Count > 0 });
+                _orderedBy = _ordering.Values.FirstOrDefault();
+                context.Signal(new LogRequest(new StartSubscription(Key, HostRef.None, _joinedAt, _ago) { Window = DeliveryWindow.MaxOpen }));
                 break;
-            case Phase.Starting or Phase.Running when !IsOldest:
+
+            // The messages that wait have keys or have none, so a change of the order takes a new start.
+            case Phase.Starting or Phase.Running when !IsOldest || HasOtherOrder:
                 _phase = Phase.Stopping;
                 Jobs!.Stop();
                 context.Signal(new LogRequest(new StopSubscriptions(Key)));

@@ -20,20 +20,19 @@ internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDis
 
     public GroupDispatcher Group => group;
 
+    /// <summary>Whether the messages have keys.</summary>
+    public bool IsOrdered { get; init; }
+
     /// <summary>Whether a member may still read one of the messages as unmarked.</summary>
     public bool HasAssignments => _byDelivery.Values.Any(job => job.Assignments.Count > 0);
 
     public MemberLoad LoadOf(Listener member) => _loads.GetOrCreateValue(member);
 
-    /// <param name="delivered">The message.</param>
-    /// <param name="isOrdered">Whether the group keeps an order.</param>
-    /// <param name="key">Its key in that order, or null.</param>
-    public void Add(MessageDelivered delivered, bool isOrdered, object? key)
+    public void Add(MessageDelivered delivered, object? key)
     {
         var job = new GroupJob(this, delivered, context.Now)
         {
             Key = key,
-            IsOrdered = isOrdered,
             IsMarked = delivered.MayBeRepeated,
             Failures = delivered.Failures,
             NotBefore = delivered.Pause > TimeSpan.Zero ? context.Now + delivered.Pause : Instant.Zero,
@@ -173,8 +172,6 @@ internal sealed class GroupJob(GroupJobs owner, MessageDelivered delivered, Inst
     public MessageDelivered Delivered => delivered;
 
     public Instant AddedAt => addedAt;
-
-    public bool IsOrdered { get; init; }
 
     public bool IsMarked { get; set; }
 

@@ -199,10 +199,11 @@ internal sealed class OpenTask(TopicNode dispatcher, ulong number, Registration 
 
     public bool MayBeRepeatedAt(Instant now) => now >= UnmarkedUntil;
 
-    /// <summary>An earlier version would hand a message that comes back to the same member again.</summary>
     public Job ToJob(HostRef content) => new(new HostRef(this), content)
     {
         IsShared = true,
+
+        // An earlier version would hand a message that comes back to the same member again.
         MayMove = dispatcher.HasWorkers,
         IsOrdered = IsOrdered,
         Failures = Failures,

@@ -50,7 +50,7 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions)
             UnmarkedUntil = job.IsMarked ? 0 : member.Node.TimeOf(until),
             Message = UnsafeByteOperations.UnsafeWrap(message.Payload),
             Failures = job.Failures,
-            IsOrdered = job.IsOrdered,
+            IsOrdered = job.Owner.IsOrdered,
             AsksRoom = load.Room is null,
             Id = stamp.Id,
             PublishedAt = stamp.At.Micros,

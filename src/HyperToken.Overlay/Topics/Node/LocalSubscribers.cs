@@ -26,8 +26,8 @@ internal sealed class LocalSubscribers(TopicRouter router)
     public HostRef MemberOf(SubscriptionKey group) =>
         Members.FirstOrDefault(each => (each.Member.Name, each.Member.Label) == (group.Topic, group.Name)).Subscriber;
 
-    /// <summary>Adds a subscriber, or changes when it gets objects.</summary>
-    public void Add(Registration wanted, HostRef subscriber, bool isAtOnce)
+    /// <summary>Adds a subscriber, or changes when it gets objects. Returns its registration.</summary>
+    public Registration Add(Registration wanted, HostRef subscriber, bool isAtOnce)
     {
         var registration =
             Find(wanted, subscriber) ?? (wanted.Kind == RegistrationKind.Member ? wanted with { Member = ++_lastMember } : wanted);
@@ -42,6 +42,7 @@ internal sealed class LocalSubscribers(TopicRouter router)
         audience.Subscribers[subscriber] = isAtOnce;
         (_bySubscriber.GetValueOrDefault(subscriber) ?? (_bySubscriber[subscriber] = [])).Add(registration);
         Register(registration, audience);
+        return registration;
     }
 
     /// <summary>Removes a subscriber. Returns its registration, or null if it had none.</summary>
