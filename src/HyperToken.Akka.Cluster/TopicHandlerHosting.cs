@@ -27,7 +27,8 @@ public static class TopicHandlerHosting
 
             // It begins when the node has joined its cluster, which may take the rest of the host's start.
             _ = begun.ContinueWith(
-                failed => system.Log.Warning("{Handler} has not begun: {Cause}", typeof(THandler), failed.Exception!.InnerException!.Message),
+                failed =>
+                    system.Log.Warning("{Handler} has not begun: {Cause}", typeof(THandler), failed.Exception!.InnerException!.Message),
                 CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
         });
     }

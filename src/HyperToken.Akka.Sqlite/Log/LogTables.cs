@@ -65,7 +65,8 @@ internal sealed class LogTables
 
     public byte[]? ReadMemberCursor(MemberCursorKey key) => _hasAddedTables ? _memberCursors.Read(key) : null;
 
-    public IReadOnlyList<(MemberCursorKey, byte[])> ReadAllCursors() => [.. Cursors.ReadAll(), .. _hasAddedTables ? _memberCursors.ReadAll() : []];
+    public IReadOnlyList<(MemberCursorKey, byte[])> ReadAllCursors() =>
+        [.. Cursors.ReadAll(), .. _hasAddedTables ? _memberCursors.ReadAll() : []];
 
     /// <summary>Commits a batch, and removes at most <paramref name="stepBytes"/> more than it adds.</summary>
     public void Commit(LogBatch batch, Instant now, long stepBytes)

@@ -92,7 +92,9 @@ internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
         }
     }
 
-    /// <summary>The sender of a probe. The answer reaches it in the actor's own thread, so the next message follows without a pause.</summary>
+    /// <summary>
+    /// The sender of a probe. The answer reaches it in the actor's own thread, so the next message follows without a pause.
+    /// </summary>
     private sealed class Probe(ActorFeeder feeder, Receipt receipt, bool isLast) : MinimalActorRef
     {
         public override ActorPath Path => feeder.Subscriber.Peer.Extension.System.DeadLetters.Path;

@@ -7,8 +7,8 @@ using HyperToken.Handlers;
 namespace HyperToken;
 
 /// <summary>
-/// A message of a subscription. With a name or in a group it comes again until it is confirmed, also after a restart. An actor can receive it
-/// as this type, or as a <see cref="Confirmable{T}"/> of the object's exact type. Any thread may call its methods.
+/// A message of a subscription. With a name or in a group it comes again until it is confirmed, also after a restart. An actor can receive
+/// it as this type, or as a <see cref="Confirmable{T}"/> of the object's exact type. Any thread may call its methods.
 /// </summary>
 public abstract class Confirmable : INoSerializationVerificationNeeded
 {
@@ -35,7 +35,9 @@ public abstract class Confirmable : INoSerializationVerificationNeeded
     /// <summary>The topic that it was published to, or empty for a peer's broadcast.</summary>
     public string Topic { get; init; }
 
-    /// <summary>The time by its publisher's clock. For a peer's broadcast, or one of an earlier version, it is the time of arrival.</summary>
+    /// <summary>
+    /// The time by its publisher's clock. For a peer's broadcast, or one of an earlier version, it is the time of arrival.
+    /// </summary>
     public DateTimeOffset PublishedAt { get; init; }
 
     /// <summary>One more than the number of attempts that have failed.</summary>
@@ -94,7 +96,8 @@ public abstract class Confirmable : INoSerializationVerificationNeeded
     internal static Confirmable Of(Receipt receipt) => Factories.GetOrAdd(receipt.Incoming.Content.GetType(), FactoryOf)(receipt);
 
     private static Func<Receipt, Confirmable> FactoryOf(Type type) => typeof(Confirmable)
-        .GetMethod(nameof(Create), BindingFlags.NonPublic | BindingFlags.Static)!.MakeGenericMethod(type).CreateDelegate<Func<Receipt, Confirmable>>();
+        .GetMethod(nameof(Create), BindingFlags.NonPublic | BindingFlags.Static)!.MakeGenericMethod(type)
+            .CreateDelegate<Func<Receipt, Confirmable>>();
 
     private static Confirmable<T> Create<T>(Receipt receipt) => new(receipt);
 }

@@ -34,5 +34,6 @@ internal sealed class GroupTypes
             _types.Remove(member);
     }
 
-    private Type? OtherTypeIn(SubscriptionKey group, Type type) => _types.FirstOrDefault(each => each.Key.Key == group && each.Value != type).Value;
+    private Type? OtherTypeIn(SubscriptionKey group, Type type) =>
+        _types.FirstOrDefault(each => each.Key.Key == group && each.Value != type).Value;
 }

@@ -66,7 +66,8 @@ internal sealed class HandlerRunner<T>(
         {
             subscriber.Peer.Extension.Limits.WarnOf(
                 $"late {subscriber.Key}",
-                $"The handler of {subscriber.Key} has returned from message {message.Id} after it was cancelled, which confirms the message. " +
+                $"The handler of {subscriber.Key} has returned from message {message.Id} after it was cancelled, " +
+                "which confirms the message. " +
                 "To give up, it has to throw. For long work, raise the Timeout or call InProgress.");
         }
     }

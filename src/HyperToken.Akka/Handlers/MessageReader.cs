@@ -2,7 +2,9 @@ using Akka.Event;
 
 namespace HyperToken.Handlers;
 
-/// <summary>Takes the messages of one type from a subscriber, one after the other. It reports gaps, and confirms objects of other types.</summary>
+/// <summary>
+/// Takes the messages of one type from a subscriber, one after the other. It reports gaps, and confirms objects of other types.
+/// </summary>
 internal sealed class MessageReader<T>(Subscriber subscriber, Action<SubscriptionGap>? onGap)
 {
     private const int MaxWarnings = 16;
@@ -35,7 +37,8 @@ internal sealed class MessageReader<T>(Subscriber subscriber, Action<Subscriptio
     private void ConfirmOtherType(Receipt receipt)
     {
         receipt.Confirm();
-        if (subscriber.Key is { Name.Length: > 0, IsTransient: false } && _otherTypes.Count < MaxWarnings && receipt.Incoming.Content.GetType() is var type && _otherTypes.Add(type))
+        if (subscriber.Key is { Name.Length: > 0, IsTransient: false } && _otherTypes.Count < MaxWarnings
+            && receipt.Incoming.Content.GetType() is var type && _otherTypes.Add(type))
         {
             Logging.GetLogger(subscriber.Peer.Extension.System, typeof(Subscriber)).Warning(
                 "Subscription {Subscription} reads {Wanted}, and so confirms each {Type} unhandled", subscriber.Key, typeof(T), type);

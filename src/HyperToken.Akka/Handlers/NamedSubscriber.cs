@@ -34,7 +34,8 @@ internal sealed class NamedSubscriber(HyperTokenPeer peer, TopicsHandle? topics,
     {
         ArgumentException.ThrowIfNullOrEmpty(text, parameter);
         if (text.Length > MaxNameLength)
-            throw new ArgumentException($"The {parameter} of a named subscription or a group can have at most {MaxNameLength} characters.", parameter);
+            throw new ArgumentException(
+                $"The {parameter} of a named subscription or a group can have at most {MaxNameLength} characters.", parameter);
     }
 
     public override async Task BegunAsync()
@@ -101,7 +102,8 @@ internal sealed class NamedSubscriber(HyperTokenPeer peer, TopicsHandle? topics,
     }
 
     /// <summary>The subscription goes on if it has another subscriber by now.</summary>
-    protected override Task UnsubscribeAsync() => Peer.StopSubscriptionsAsync(new StopSubscriptions(Key) { Subscriber = new HostRef(this) });
+    protected override Task UnsubscribeAsync() =>
+        Peer.StopSubscriptionsAsync(new StopSubscriptions(Key) { Subscriber = new HostRef(this) });
 
     protected override void OnAbandoned() => TellLog(new SubscriberStopped(new HostRef(this)));
 
@@ -115,7 +117,8 @@ internal sealed class NamedSubscriber(HyperTokenPeer peer, TopicsHandle? topics,
     {
         var (broadcast, stamp) = (delivered.Message, ObjectStamp.Of(delivered.Message, delivered.At));
         var incoming = topics is null ? new Incoming(broadcast) { Stamp = stamp }
-            : TopicMessage.TryRead(broadcast) is { } message && topics.Reader.Read(message) is { } read ? Incoming.Of(message, read) with { Stamp = stamp }
+            : TopicMessage.TryRead(broadcast) is { } message
+                && topics.Reader.Read(message) is { } read ? Incoming.Of(message, read) with { Stamp = stamp }
             : null;
         if (incoming is not null)
             return NamedJobs.Of(delivered, new HostRef(incoming), Setup.KeyOf(incoming.Content), Peer.Extension.Clock.Now);
@@ -124,5 +127,6 @@ internal sealed class NamedSubscriber(HyperTokenPeer peer, TopicsHandle? topics,
         return NoticeOf(new HostRef(delivered.Delivery), SubscriptionGap.Of(Key, gap));
     }
 
-    private Job NoticeOf(HostRef id, SubscriptionGap gap) => new(id, new HostRef(new Incoming(gap))) { IsNotice = true, Key = Setup.KeyOf(gap) };
+    private Job NoticeOf(HostRef id, SubscriptionGap gap) =>
+        new(id, new HostRef(new Incoming(gap))) { IsNotice = true, Key = Setup.KeyOf(gap) };
 }

@@ -9,7 +9,9 @@ using HyperToken.Topics;
 
 namespace HyperToken.Handlers;
 
-/// <summary>Gets the objects that are published from now on. It cannot slow a network down, so it drops those that it has no room for.</summary>
+/// <summary>
+/// Gets the objects that are published from now on. It cannot slow a network down, so it drops those that it has no room for.
+/// </summary>
 internal sealed class PlainSubscriber(HyperTokenPeer peer, TopicsHandle topics, Registration to, SubscriberSetup setup)
     : Subscriber(peer, new SubscriptionKey(to.Name, Name: ""), setup)
 {

@@ -14,7 +14,8 @@ internal sealed class Receipt(Subscriber subscriber, Attempt attempt)
     public Incoming Incoming => (Incoming)attempt.Job.Content.Target!;
 
     /// <summary>The gap that it stands for, or null if it is a message.</summary>
-    public SubscriptionGap? Gap => attempt.Job.IsNotice ? Incoming.Content as SubscriptionGap ?? ((Overflow)Incoming.Content).Close() : null;
+    public SubscriptionGap? Gap =>
+        attempt.Job.IsNotice ? Incoming.Content as SubscriptionGap ?? ((Overflow)Incoming.Content).Close() : null;
 
     /// <summary>Is cancelled when the attempt is overdue, or when the subscription has given the message to somebody else.</summary>
     public CancellationToken Cancellation => Source.Token;
@@ -34,7 +35,8 @@ internal sealed class Receipt(Subscriber subscriber, Attempt attempt)
     public void Fail(string cause, TimeSpan? pause) =>
         subscriber.Do(static (worker, state, now) => worker.Fail(state.attempt, state.cause, state.pause, now), (attempt, cause, pause));
 
-    public void Park(string cause) => subscriber.Do(static (worker, state, now) => worker.Park(state.attempt, state.cause, now), (attempt, cause));
+    public void Park(string cause) =>
+        subscriber.Do(static (worker, state, now) => worker.Park(state.attempt, state.cause, now), (attempt, cause));
 
     public void Cancel()
     {

@@ -45,7 +45,9 @@ internal sealed class SubscriberFactory<T>
 
     private string LoggedName => LoggedTopic.HasWildcard(_topic) ? LoggedTopic.OfPattern(_topic) : _topic;
 
-    /// <param name="runsSideBySide">Whether handlers run side by side. A loop takes one message after the other, whatever it does then.</param>
+    /// <param name="runsSideBySide">
+    /// Whether handlers run side by side. A loop takes one message after the other, whatever it does then.
+    /// </param>
     public Subscriber Create(bool runsSideBySide)
     {
         var (peer, handle, setup) = (_topics.Peer, _topics.Handle, SetupOf(runsSideBySide));
@@ -53,10 +55,12 @@ internal sealed class SubscriberFactory<T>
         return _options switch
         {
             { Group: { } group } =>
-                handle.GroupTypes.Add(new GroupMember(peer, handle, new SubscriptionKey(LoggedName, group) { IsGroup = true }, setup), typeof(T)),
+                handle.GroupTypes.Add(
+                    new GroupMember(peer, handle, new SubscriptionKey(LoggedName, group) { IsGroup = true }, setup), typeof(T)),
             { Name: { } name } => new NamedSubscriber(peer, handle, new SubscriptionKey(LoggedName, name), setup),
             _ when IsPlain => new PlainSubscriber(peer, handle, plain, setup with { Window = _options.BufferSize }),
-            _ => new NamedSubscriber(peer, handle, new SubscriptionKey(LoggedName, $"unnamed-{Guid.NewGuid():N}") { IsTransient = true }, setup),
+            _ => new NamedSubscriber(
+                peer, handle, new SubscriptionKey(LoggedName, $"unnamed-{Guid.NewGuid():N}") { IsTransient = true }, setup),
         };
     }
 

@@ -13,7 +13,8 @@ internal sealed class SubscriberSource<T>(Func<NamedSubscriber> create, Action<S
     {
         var subscriber = create();
         subscriber.Start();
-        return new LogicAndMaterializedValue<NamedSubscriber>(new Logic(Shape, subscriber, new MessageReader<T>(subscriber, onGap)), subscriber);
+        return new LogicAndMaterializedValue<NamedSubscriber>(
+            new Logic(Shape, subscriber, new MessageReader<T>(subscriber, onGap)), subscriber);
     }
 
     private sealed class Logic : OutGraphStageLogic
@@ -37,7 +38,8 @@ internal sealed class SubscriberSource<T>(Func<NamedSubscriber> create, Action<S
             if (next.IsCompletedSuccessfully)
                 OnRead(next.Result);
             else
-                next.AsTask().ContinueWith(_onRead, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+                next.AsTask().ContinueWith(
+                    _onRead, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         }
 
         public override void PostStop() => _subscriber.Abandon();

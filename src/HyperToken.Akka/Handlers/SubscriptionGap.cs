@@ -14,7 +14,9 @@ namespace HyperToken;
 /// <param name="Topic">The subscription's topic, or empty for a peer's handler.</param>
 /// <param name="Name">The name of the subscription or the group, or empty if it has none.</param>
 /// <param name="Publisher">The peer that published them, if that is known.</param>
-/// <param name="Count">Their number, if that is known. It includes those of other topics, because nobody knows their topics any more.</param>
+/// <param name="Count">
+/// Their number, if that is known. It includes those of other topics, because nobody knows their topics any more.
+/// </param>
 public sealed record SubscriptionGap(string Topic, string Name, PeerId? Publisher, long? Count) : INoSerializationVerificationNeeded
 {
     /// <summary>Whether the message has arrived, but no serializer of this node can read it.</summary>

@@ -10,16 +10,18 @@ public sealed record SubscriptionOptions<T>
     /// <summary>The subscription's name on this node. With one, it goes on after a restart where it was.</summary>
     public string? Name { get; init; }
 
-    /// <summary>The name of a group in the whole network. One of its members gets each message, and the group goes on where it was.</summary>
+    /// <summary>
+    /// The name of a group in the whole network. One of its members gets each message, and the group goes on where it was.
+    /// </summary>
     public string? Group { get; init; }
 
     /// <summary>Where it begins. For a name or a group, this counts only the first time.</summary>
     public SubscriptionStart Start { get; init; }
 
     /// <summary>
-    /// Returns a message's key. Messages with equal keys are handled one after the other, in their publisher's order, and the others side by
-    /// side. A null key asks for no order. Keys need value equality, as strings, numbers and records have it. The function has to be quick,
-    /// and the same in all members of a group.
+    /// Returns a message's key. Messages with equal keys are handled one after the other, in their publisher's order, and the others side
+    /// by side. A null key asks for no order. Keys need value equality, as strings, numbers and records have it. The function has to be
+    /// quick, and the same in all members of a group.
     /// </summary>
     public Func<T, object?>? OrderBy { get; init; }
 

@@ -10,7 +10,8 @@ public static class TopicReading
 {
     /// <summary>Reads the objects that are published to a topic or a pattern from the beginning of the loop on.</summary>
     /// <typeparam name="T">The type of the objects. Subtypes match too.</typeparam>
-    public static IAsyncEnumerable<Confirmable<T>> ReadAsync<T>(this ITopics topics, string topic, CancellationToken cancellationToken = default)
+    public static IAsyncEnumerable<Confirmable<T>> ReadAsync<T>(
+        this ITopics topics, string topic, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(topics);
         return topics.ReadAsync(topic, new SubscriptionOptions<T>(), cancellationToken);
@@ -29,7 +30,8 @@ public static class TopicReading
     }
 
     /// <summary>Keeps each message's span out of the threads of the stream, which other streams share.</summary>
-    private static async IAsyncEnumerable<T> Isolate<T>(IAsyncEnumerable<T> items, [EnumeratorCancellation] CancellationToken stop = default)
+    private static async IAsyncEnumerable<T> Isolate<T>(
+        IAsyncEnumerable<T> items, [EnumeratorCancellation] CancellationToken stop = default)
     {
         await foreach (var item in items.WithCancellation(stop).ConfigureAwait(false))
             yield return item;

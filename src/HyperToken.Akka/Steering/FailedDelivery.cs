@@ -4,7 +4,9 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Topics;
 
-/// <summary>A message that is parked, or that has failed and will come again. Its content is at hand only while its subscription runs.</summary>
+/// <summary>
+/// A message that is parked, or that has failed and will come again. Its content is at hand only while its subscription runs.
+/// </summary>
 public sealed record FailedDelivery
 {
     /// <summary>Its <see cref="Confirmable.Id"/>.</summary>

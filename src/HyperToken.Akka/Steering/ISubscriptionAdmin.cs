@@ -31,6 +31,8 @@ public interface ISubscriptionAdmin
     /// </summary>
     Task RewindAsync(SubscriptionId subscription, DateTimeOffset time);
 
-    /// <summary>Forgets a subscription that has no subscriber, with its backlog and its parked messages. The next one begins anew.</summary>
+    /// <summary>
+    /// Forgets a subscription that has no subscriber, with its backlog and its parked messages. The next one begins anew.
+    /// </summary>
     Task DeleteAsync(SubscriptionId subscription);
 }

@@ -66,7 +66,8 @@ internal sealed class SubscriptionAdmin : ISubscriptionAdmin
     /// <summary>The log waits for links, for a survey, for a list and for the change, each up to its own time-out.</summary>
     private async Task<T> AskAsync<T>(SteeringRequest request)
     {
-        var answer = await _peer.AskAsync<object>(_peer.Actor, new NodeMessage(new LogRequest(request)), 5 * LogRequests.Timeout).ConfigureAwait(false);
+        var answer = await _peer.AskAsync<object>(_peer.Actor, new NodeMessage(new LogRequest(request)), 5 * LogRequests.Timeout)
+            .ConfigureAwait(false);
         return answer is SteeringRefused refused ? throw new InvalidOperationException(refused.Reason) : (T)answer;
     }
 }

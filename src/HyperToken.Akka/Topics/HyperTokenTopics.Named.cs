@@ -12,17 +12,20 @@ public sealed partial class HyperTokenTopics
     public ISubscriptionAdmin Subscriptions => new SubscriptionAdmin(Peer, Handle.Reader);
 
     /// <inheritdoc />
-    public IAsyncEnumerable<Confirmable<T>> ReadAsync<T>(string topic, SubscriptionOptions<T> options, CancellationToken cancellationToken = default)
+    public IAsyncEnumerable<Confirmable<T>> ReadAsync<T>(
+        string topic, SubscriptionOptions<T> options, CancellationToken cancellationToken = default)
     {
         var factory = new SubscriberFactory<T>(this, topic, options);
         return new MessageLoop<T>(() => factory.Create(runsSideBySide: false), options, cancellationToken);
     }
 
     /// <inheritdoc />
-    public Task<IAsyncDisposable> HandleAsync<T>(string topic, SubscriptionOptions<T> options, Func<Confirmable<T>, CancellationToken, Task> handler)
+    public Task<IAsyncDisposable> HandleAsync<T>(
+        string topic, SubscriptionOptions<T> options, Func<Confirmable<T>, CancellationToken, Task> handler)
     {
         ArgumentNullException.ThrowIfNull(handler);
-        return new HandlerRunner<T>(new SubscriberFactory<T>(this, topic, options).Create(runsSideBySide: true), handler, options.OnGap).StartAsync();
+        return new HandlerRunner<T>(new SubscriberFactory<T>(this, topic, options).Create(runsSideBySide: true), handler, options.OnGap)
+            .StartAsync();
     }
 
     /// <summary>
@@ -67,7 +70,8 @@ public sealed partial class HyperTokenTopics
     /// <param name="member">
     /// An actor of this node. It receives each object as a <see cref="Confirmable"/>, and a <see cref="SubscriptionGap"/> for those that are lost.
     /// </param>
-    public void SubscribeGroup(string topic, string group, IActorRef member) => StartFeeding(GroupKey(topic, group), member, SubscriptionStart.Now);
+    public void SubscribeGroup(string topic, string group, IActorRef member) =>
+        StartFeeding(GroupKey(topic, group), member, SubscriptionStart.Now);
 
     /// <summary>Does the same as <see cref="SubscribeGroup"/>. The task ends when the group has begun, and the other nodes know the member.</summary>
     /// <remarks>In a cluster that is after the node has joined, so do not await it in a step of the start that comes before.</remarks>
@@ -111,7 +115,8 @@ public sealed partial class HyperTokenTopics
         var parameter = key.IsGroup ? "member" : "subscriber";
         ArgumentNullException.ThrowIfNull(actor, parameter);
         if (actor is IActorRefScope { IsLocal: false })
-            throw new ArgumentException($"The {parameter} must be an actor of this node: confirmations cannot cross the network.", parameter);
+            throw new ArgumentException(
+                $"The {parameter} must be an actor of this node: confirmations cannot cross the network.", parameter);
 
         WarnIfPattern(key.Topic, key.IsGroup ? nameof(SubscribeGroup) : nameof(SubscribeNamed));
         var setup = SubscriberSetup.OfActor(Peer.Log.Settings) with { Start = start };

@@ -108,7 +108,9 @@ public sealed partial class HyperTokenTopics
         var isSelective = IsSelective(topic);
         var broadcast = publicationOf(Handle.Writer.Write(topic, message, sender, isSelective));
         broadcast.IsPatient = isSelective;
-        broadcast.Echo = isSelective ? null : new OwnObjectBroadcast(topic, new HostRef(new OwnObject(topic, message, sender, broadcast.Payload)));
+        broadcast.Echo = isSelective
+            ? null
+            : new OwnObjectBroadcast(topic, new HostRef(new OwnObject(topic, message, sender, broadcast.Payload)));
         return isSelective ? RouteFirstAsync() : Peer.PublishAsync(broadcast);
 
         async Task<TResult> RouteFirstAsync()

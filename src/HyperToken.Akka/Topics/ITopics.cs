@@ -18,7 +18,8 @@ public interface ITopics
     /// <param name="options">The name or the group, the order, and what follows a failure.</param>
     /// <param name="cancellationToken">Ends the loop with an <see cref="OperationCanceledException"/>.</param>
     /// <exception cref="ArgumentException">The topic or an option is out of range.</exception>
-    IAsyncEnumerable<Confirmable<T>> ReadAsync<T>(string topic, SubscriptionOptions<T> options, CancellationToken cancellationToken = default) =>
+    IAsyncEnumerable<Confirmable<T>> ReadAsync<T>(
+        string topic, SubscriptionOptions<T> options, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException($"{GetType()} does not implement {nameof(ReadAsync)}.");
 
     /// <summary>Calls a method for each message of a topic or a pattern.</summary>
@@ -28,7 +29,8 @@ public interface ITopics
     /// <param name="handler">The method, as <see cref="ITopicHandler{T}.HandleAsync"/> describes it.</param>
     /// <returns>The subscription, once it has begun. In a cluster that is after the node has joined. Dispose it to end it.</returns>
     /// <exception cref="ArgumentException">The topic or an option is out of range.</exception>
-    Task<IAsyncDisposable> HandleAsync<T>(string topic, SubscriptionOptions<T> options, Func<Confirmable<T>, CancellationToken, Task> handler) =>
+    Task<IAsyncDisposable> HandleAsync<T>(
+        string topic, SubscriptionOptions<T> options, Func<Confirmable<T>, CancellationToken, Task> handler) =>
         throw new NotSupportedException($"{GetType()} does not implement {nameof(HandleAsync)}.");
 
     /// <inheritdoc cref="HyperTokenTopics.Subscribe"/>

@@ -52,13 +52,15 @@ internal sealed class SlowSubscribers(HyperTokenExtension extension)
         Interlocked.Increment(ref _dropped);
         extension.Limits.WarnOf(
             nameof(OnDropped),
-            $"A reader of '{topic}' is too slow, and drops objects: {bufferSize} wait for it. Give it a Name, so that they wait in the log.");
+            $"A reader of '{topic}' is too slow, and drops objects: {bufferSize} wait for it. Give it a Name, " +
+            "so that they wait in the log.");
     }
 
     public void OnGivenUp(string topic, string cause)
     {
         Interlocked.Increment(ref _dropped);
-        extension.Limits.WarnOf(nameof(OnGivenUp), $"A reader of '{topic}' drops an object, because only a Name or a Group can park one. {cause}");
+        extension.Limits.WarnOf(
+            nameof(OnGivenUp), $"A reader of '{topic}' drops an object, because only a Name or a Group can park one. {cause}");
     }
 
     private void Check(ActorRefWithCell actor, string topic, int length)

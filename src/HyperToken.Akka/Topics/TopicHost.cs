@@ -88,7 +88,8 @@ internal sealed class TopicHost : ComponentHost
 
     public override void Handle(NodeSignal signal, Instant now)
     {
-        if (signal is AddSubscriber { Subscriber.Target: var target } && (target as IActorRef ?? (target as Subscriber)?.Feeder?.Actor) is { } subscriber)
+        if (signal is AddSubscriber { Subscriber.Target: var target }
+            && (target as IActorRef ?? (target as Subscriber)?.Feeder?.Actor) is { } subscriber)
             Actor.Watch(subscriber);
 
         base.Handle(signal, now);

@@ -28,5 +28,6 @@ internal sealed record HandlerRules
         new() { MaxUnconfirmed = settings.SubscriberWindow, Timeout = settings.ConfirmTimeout };
 
     public TimeSpan BackoffAfter(int failures) =>
-        TimeSpan.FromTicks((long)Math.Min(Backoff.Ticks * Math.Pow(2, Math.Min(failures - 1, 60)), Math.Max(Backoff.Ticks, MaxBackoff.Ticks)));
+        TimeSpan.FromTicks(
+            (long)Math.Min(Backoff.Ticks * Math.Pow(2, Math.Min(failures - 1, 60)), Math.Max(Backoff.Ticks, MaxBackoff.Ticks)));
 }

@@ -55,7 +55,9 @@ internal sealed class Attempt(Job job, Instant at)
     /// <summary>The time from which its time-out counts.</summary>
     public Instant Since { get; set; } = at;
 
-    /// <summary>The time at which an attempt right before it was confirmed. It and all later ones may only have waited until then.</summary>
+    /// <summary>
+    /// The time at which an attempt right before it was confirmed. It and all later ones may only have waited until then.
+    /// </summary>
     public Instant WaitedUntil { get; set; }
 
     /// <summary>Whether it has no outcome yet.</summary>

@@ -131,7 +131,9 @@ internal sealed class JobQueue<TJob>
 /// <summary>The part of a job that its <see cref="JobQueue{TJob}"/> needs.</summary>
 internal abstract class QueuedJob
 {
-    /// <summary>The key of a job whose real one nobody can tell. It is a barrier: it follows all earlier jobs, and precedes all later ones.</summary>
+    /// <summary>
+    /// The key of a job whose real one nobody can tell. It is a barrier: it follows all earlier jobs, and precedes all later ones.
+    /// </summary>
     public static readonly object UnknownKey = new();
 
     /// <summary>Jobs with equal keys run one after the other. Null asks for no order.</summary>

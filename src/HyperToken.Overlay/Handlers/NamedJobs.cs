@@ -8,7 +8,8 @@ namespace HyperToken.Overlay.Handlers;
 internal static class NamedJobs
 {
     /// <summary>Makes the job of a message. If the subscriber cannot read that, it gets a notice with the same id instead.</summary>
-    public static Job Of(MessageDelivered delivered, HostRef content, object? key, Instant now) => new(new HostRef(delivered.Delivery), content)
+    public static Job Of(MessageDelivered delivered, HostRef content, object? key, Instant now) =>
+        new(new HostRef(delivered.Delivery), content)
     {
         Key = key,
         IsMarked = delivered.MayBeRepeated,

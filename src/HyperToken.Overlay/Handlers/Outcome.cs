@@ -20,7 +20,9 @@ internal readonly record struct Outcome(OutcomeKind Kind)
     public string Cause
     {
         get => field ?? "";
-        init => field = value.Length <= MaxCauseLength ? value : value[..(MaxCauseLength - (char.IsLowSurrogate(value[MaxCauseLength]) ? 1 : 0))];
+        init => field = value.Length <= MaxCauseLength
+            ? value
+            : value[..(MaxCauseLength - (char.IsLowSurrogate(value[MaxCauseLength]) ? 1 : 0))];
     }
 
     /// <summary>The time before the next attempt.</summary>

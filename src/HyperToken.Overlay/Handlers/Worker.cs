@@ -29,7 +29,9 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     /// <summary>The moving average of the time from taking a message to confirming it.</summary>
     private TimeSpan? _usualTime;
 
-    /// <summary>Whether messages have waited too long, and the subscriber has not asked for one since. It wants none in advance then.</summary>
+    /// <summary>
+    /// Whether messages have waited too long, and the subscriber has not asked for one since. It wants none in advance then.
+    /// </summary>
     private bool _isStuck;
     private Instant _checkAt = Instant.Never;
 
@@ -216,7 +218,8 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     private void FailOverdue(Attempt attempt, Instant now)
     {
         if (attempt.IsOpen)
-            Fail(attempt, FormattableString.Invariant($"It was not confirmed within {rules.Timeout!.Value.TotalSeconds} s."), pause: null, now);
+            Fail(attempt, FormattableString.Invariant($"It was not confirmed within {rules.Timeout!.Value.TotalSeconds} s."), pause: null,
+                now);
     }
 
     private void End(Attempt attempt, Instant now, Outcome outcome)
@@ -323,7 +326,9 @@ internal interface IWorkerOutput
 {
     void Settle(Job job, Outcome outcome);
 
-    /// <summary>Asks the subscriber to give an attempt up. The call is repeated after each time-out for which that goes on running.</summary>
+    /// <summary>
+    /// Asks the subscriber to give an attempt up. The call is repeated after each time-out for which that goes on running.
+    /// </summary>
     void Cancel(Attempt attempt);
 
     /// <summary>Says that <see cref="Worker.Room"/> has changed.</summary>

@@ -196,7 +196,8 @@ internal sealed class LogComponent : INodeComponent
         [.. _subscriptions.All.Select(each => each.Report()).OrderByDescending(each => (each.Delay, each.Gaps))])
     {
         // The watch may not have noticed yet that one of them runs here again.
-        Unattended = [.. _idle.Reports.ExceptBy(_subscriptions.All.Select(each => (each.Key.ShownTopic, each.Key.ShownName)), each => (each.Topic, each.Name))],
+        Unattended = [.. _idle.Reports.ExceptBy(_subscriptions.All.Select(each => (each.Key.ShownTopic, each.Key.ShownName)),
+            each => (each.Topic, each.Name))],
     };
 
     private void OnNews(LogNews news)

@@ -5,7 +5,9 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Topics;
 
-/// <summary>The id and the time that a publisher has given an object. They travel in the payload, so they are the same on every way.</summary>
+/// <summary>
+/// The id and the time that a publisher has given an object. They travel in the payload, so they are the same on every way.
+/// </summary>
 /// <param name="Id">The id, or 0 if there is none.</param>
 /// <param name="At">Since 1970, by the publisher's clock.</param>
 internal readonly record struct ObjectStamp(ulong Id, Instant At)
@@ -16,7 +18,9 @@ internal readonly record struct ObjectStamp(ulong Id, Instant At)
 
     /// <summary>Reads a broadcast's stamp without copying it. Earlier versions write none, so its own id and arrival stand in.</summary>
     public static ObjectStamp Of(EnvelopeBody broadcast, Instant arrivedAt) =>
-        broadcast.Type == TopicMessage.MessageType && In(broadcast.Payload) is { Id: not 0 } stamp ? stamp : new(broadcast.Id.High, arrivedAt);
+        broadcast.Type == TopicMessage.MessageType && In(broadcast.Payload) is { Id: not 0 } stamp
+            ? stamp
+            : new(broadcast.Id.High, arrivedAt);
 
     /// <summary>Returns the stamp in a payload, or the default.</summary>
     public static ObjectStamp In(ReadOnlyMemory<byte> payload)
@@ -33,7 +37,8 @@ internal readonly record struct ObjectStamp(ulong Id, Instant At)
 
     public static string Format(ulong id) => id.ToString("x16", CultureInfo.InvariantCulture);
 
-    public static bool TryParse(string text, out ulong id) => ulong.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out id);
+    public static bool TryParse(string text, out ulong id) =>
+        ulong.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out id);
 
     public override string ToString() => Format(Id);
 }

@@ -136,7 +136,8 @@ internal sealed class TopicRouter : ISessionHandler
         // Publishers match only whole topics against logs, so a log with a pattern asks for all topics, as a file does.
         if (registration.Kind is RegistrationKind.Named or RegistrationKind.Member && LoggedTopic.PatternOf(registration.Name) is not null
             && (count > 0 ? _loggedPatterns.Add(registration) : _loggedPatterns.Remove(registration)))
-            _exchange.Register(new Registration(RegistrationKind.File, Registry.AllTopics, Label: "patterns"), Math.Min(1, _loggedPatterns.Count));
+            _exchange.Register(
+                new Registration(RegistrationKind.File, Registry.AllTopics, Label: "patterns"), Math.Min(1, _loggedPatterns.Count));
     }
 
     /// <summary>Begins a sync, and returns its number. Without sessions there is nothing to wait for, and the number is 0.</summary>

@@ -165,7 +165,8 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         : _exceptions.OfLoss(message, _runs, _firstReceiptOf.GetValueOrDefault(message.Publisher, Instant.Never));
 
     /// <summary>
-    /// A named subscription goes back only for a message with trouble or after a late cursor, with marks. A plain one waits only for a while.
+    /// A named subscription goes back only for a message with trouble or after a late cursor, with marks. A plain one waits only for a
+    /// while.
     /// </summary>
     private void CheckOrder(ProcessHistory process, MessageHistory message, bool isMarked, Instant at)
     {
@@ -173,7 +174,8 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         _latest[(process, message.Publisher)] = Math.Max(latest, message.Number);
         var mayGoBack = kind switch
         {
-            SubscriptionKind.Named => KeyOf is not null || (isMarked && (_exceptions.HasBegunAnew || _isRewound || _troubled.Contains(message))),
+            SubscriptionKind.Named =>
+                KeyOf is not null || (isMarked && (_exceptions.HasBegunAnew || _isRewound || _troubled.Contains(message))),
             SubscriptionKind.Plain => process.IsTroubled(message.At + -history.SettleTime, at) || !message.Publisher.IsCalm(message.At, at),
             _ => true,
         };
@@ -189,7 +191,8 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         var lane = (message.Publisher, KeyOf(message));
         var latest = _latestOfKey.GetValueOrDefault(lane);
         _latestOfKey[lane] = Math.Max(latest, message.Number);
-        if (message.Number < latest && !_confirmed.Contains(message) && !_setAside.Contains(message) && !_gaps.Exists(gap => gap.Names(message))
+        if (message.Number < latest && !_confirmed.Contains(message) && !_setAside.Contains(message)
+            && !_gaps.Exists(gap => gap.Names(message))
             && !_exceptions.HasBegunAnew && !_isRewound)
             history.Violate(KeyOrder, at, $"{name} on {process} gets {message} after number {latest}");
     }

@@ -42,7 +42,8 @@ internal sealed class SimulatedParts(Service service, NodeLife life, MessageMemo
         if (_log is { } running)
             return running.Gateway;
 
-        var context = new LogContext(life.Contact, Node.IsMember ? life.Address : "", service.Log with { NodeName = Node.Name }, service.Peer, this)
+        var context = new LogContext(
+            life.Contact, Node.IsMember ? life.Address : "", service.Log with { NodeName = Node.Name }, service.Peer, this)
         {
             Offset = _offset,
             Now = LogTime,

@@ -5,7 +5,8 @@ using HyperToken.Simulation.Checking;
 namespace HyperToken.Simulation.Services;
 
 /// <summary>A subscriber of a node over all its lives.</summary>
-internal sealed class SimulatedSubscriber(Service service, ServiceNode node, SubscriptionKind kind, string topic, TimeSpan ago, SimulatedHandler handler)
+internal sealed class SimulatedSubscriber(
+    Service service, ServiceNode node, SubscriptionKind kind, string topic, TimeSpan ago, SimulatedHandler handler)
 {
     public const string Name = "checked";
 

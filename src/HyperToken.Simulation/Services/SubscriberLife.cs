@@ -49,7 +49,8 @@ internal sealed class SubscriberLife : IWorkerOutput
         }
 
         if (_checker.Kind == SubscriptionKind.Named)
-            _life.Parts.Signal(new LogRequest(new StartSubscription(Key, self, _life.Clock, ago) { Window = _service.Log.SubscriberWindow }));
+            _life.Parts.Signal(
+                new LogRequest(new StartSubscription(Key, self, _life.Clock, ago) { Window = _service.Log.SubscriberWindow }));
         if (_checker.Kind != SubscriptionKind.Plain)
             _life.Application.Subscribers[Key] = this;
     }

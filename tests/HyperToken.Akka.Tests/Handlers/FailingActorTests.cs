@@ -139,7 +139,8 @@ public sealed class FailingActorTests() : HandlerTestKit("hypertoken.log.confirm
     public async Task A_limit_that_the_user_has_set_should_count_from_the_oldest_unconfirmed_message_of_a_group()
     {
         var topics = await HyperTokenTopics.StartAsync((await StartNetworkAsync(1, "hypertoken.log.max-unconfirmed = 1"))[0]);
-        await StartAsync(topics, isGroup: true, order => order is { Message: 1, MayBeRepeated: false } ? throw new TimeoutException() : Confirm(order));
+        await StartAsync(
+            topics, isGroup: true, order => order is { Message: 1, MayBeRepeated: false } ? throw new TimeoutException() : Confirm(order));
         await PublishAsync(topics, 0, 3);
         await UntilAsync(() => Assert.Equal([0, 1, 1, 2], Numbers));
     }
@@ -189,13 +190,15 @@ public sealed class FailingActorTests() : HandlerTestKit("hypertoken.log.confirm
     {
         var subscribed = new TaskCompletionSource<Task>();
         Action<IActorRef> subscribe = self =>
-            subscribed.TrySetResult(isGroup ? topics.SubscribeGroupAsync(Orders, Billing, self) : topics.SubscribeNamedAsync(Orders, Billing, self));
+            subscribed.TrySetResult(
+                isGroup ? topics.SubscribeGroupAsync(Orders, Billing, self) : topics.SubscribeNamedAsync(Orders, Billing, self));
         Sys.ActorOf(Props.Create(() => new Handler(subscribe, handle, _begun)));
         await await subscribed.Task;
     }
 
     /// <summary>A mailbox in which probes overtake messages.</summary>
-    public sealed class ProbesFirst(Settings settings, Akka.Configuration.Config config) : Akka.Dispatch.UnboundedStablePriorityMailbox(settings, config)
+    public sealed class ProbesFirst(Settings settings, Akka.Configuration.Config config) : Akka.Dispatch.UnboundedStablePriorityMailbox(
+        settings, config)
     {
         public static string AddTo(ActorSystem system)
         {

@@ -24,7 +24,8 @@ public sealed class ReadingTests : HandlerTestKit
     {
         var peers = await StartNetworkAsync(2, "hypertoken.topics.selective = [\">\"]");
         var (there, here) = (await HyperTokenTopics.StartAsync(peers[0]), await HyperTokenTopics.StartAsync(peers[1]));
-        var (got, seenThere) = (await CollectAsync<Order>(here, "orders.*", new() { Name = name, Group = group }), await CollectAsync<Order>(there, "orders.*", new()));
+        var (got, seenThere) = (await CollectAsync<Order>(here, "orders.*", new() { Name = name, Group = group }),
+            await CollectAsync<Order>(there, "orders.*", new()));
         var before = DateTimeOffset.UtcNow - Moment;
 
         await there.PublishAsync("orders.tea", new Order(1));
@@ -33,8 +34,10 @@ public sealed class ReadingTests : HandlerTestKit
         await there.PublishAsync("orders.cake", new Rush(3));
 
         var messages = await TakeAsync(got, 2);
-        Assert.Equal([("orders.tea", new Order(1), 1), ("orders.cake", new Rush(3), 1)], messages.Select(each => (each.Topic, each.Message, each.Attempt)));
-        Assert.Equal((await TakeAsync(seenThere, 2)).Select(each => (each.Id, each.PublishedAt)), messages.Select(each => (each.Id, each.PublishedAt)));
+        Assert.Equal([("orders.tea", new Order(1), 1), ("orders.cake", new Rush(3), 1)],
+            messages.Select(each => (each.Topic, each.Message, each.Attempt)));
+        Assert.Equal((await TakeAsync(seenThere, 2)).Select(each => (each.Id, each.PublishedAt)),
+            messages.Select(each => (each.Id, each.PublishedAt)));
         Assert.NotEqual(messages[0].Id, messages[1].Id);
         Assert.All(messages, each => Assert.InRange(each.PublishedAt, before, DateTimeOffset.UtcNow));
     }
@@ -124,13 +127,15 @@ public sealed class ReadingTests : HandlerTestKit
             return order.Message == 1 ? throw new FormatException("No customer.") : Task.CompletedTask;
         });
         await PublishAsync(topics, 0, 3);
-        Assert.Equal([(0, 1), (0, 2), (1, 1), (1, 2), (1, 3), (2, 1)], (await TakeAsync(got, 6)).Select(each => (each.Message, each.Attempt)));
+        Assert.Equal(
+            [(0, 1), (0, 2), (1, 1), (1, 2), (1, 3), (2, 1)], (await TakeAsync(got, 6)).Select(each => (each.Message, each.Attempt)));
     }
 
     [Theory]
     [InlineData(Billing, null)]
     [InlineData(null, Billing)]
-    public async Task A_parked_message_should_be_listed_with_its_object_and_cause_and_come_again_when_it_is_retried(string? name, string? group)
+    public async Task A_parked_message_should_be_listed_with_its_object_and_cause_and_come_again_when_it_is_retried(
+        string? name, string? group)
     {
         var (topics, isMended) = ((await StartTopicsAsync(1))[0], false);
         var got = await CollectAsync<Order>(topics, "orders.>", new() { Name = name, Group = group, MaxAttempts = 1 }, (order, _) =>
@@ -159,7 +164,8 @@ public sealed class ReadingTests : HandlerTestKit
     {
         var topics = (await StartTopicsAsync(1))[0];
         var options = new SubscriptionOptions<int> { Group = Billing, Timeout = 50 * Moment, Backoff = Moment };
-        var got = await CollectAsync(topics, Orders, options, (order, stop) => order.Attempt == 1 ? Task.Delay(Timeout.Infinite, stop) : Task.CompletedTask);
+        var got = await CollectAsync(
+            topics, Orders, options, (order, stop) => order.Attempt == 1 ? Task.Delay(Timeout.Infinite, stop) : Task.CompletedTask);
         await PublishAsync(topics, 0, 1);
         Assert.Equal([1, 2], (await TakeAsync(got, 2)).Select(each => each.Attempt));
         await WarnedAsync("not confirmed within 0.05 s");
@@ -169,7 +175,8 @@ public sealed class ReadingTests : HandlerTestKit
     public async Task A_group_should_handle_each_key_in_order_and_different_keys_side_by_side()
     {
         var (topics, handled) = (await StartTopicsAsync(2), new ConcurrentQueue<int>());
-        var (others, options) = (new TaskCompletionSource(), new SubscriptionOptions<int> { Group = Billing, OrderBy = number => number % 5, Concurrency = 2 });
+        var (others, options) =
+            (new TaskCompletionSource(), new SubscriptionOptions<int> { Group = Billing, OrderBy = number => number % 5, Concurrency = 2 });
         foreach (var node in topics)
         {
             await node.HandleAsync(Orders, options, async (order, _) =>
@@ -192,10 +199,14 @@ public sealed class ReadingTests : HandlerTestKit
     {
         var topics = await HyperTokenTopics.StartAsync((await StartNetworkAsync(1, "hypertoken.log.gap-timeout = 100 ms"))[0]);
         await CollectAsync<object>(topics, Orders, new() { Name = name, Group = group, OnGap = _gaps.Enqueue });
-        var renamed = new TopicMessage(Orders, SerializerId: 1, "", """{"$type":"Shop.Bill, Shop"}"""u8.ToArray(), "") { Stamp = new(0xabc, default) };
+        var renamed = new TopicMessage(Orders, SerializerId: 1, "", """{"$type":"Shop.Bill, Shop"}"""u8.ToArray(), "")
+        {
+            Stamp = new(0xabc, default),
+        };
         await topics.Peer.BroadcastAsync(TopicMessage.MessageType, renamed.ToPayload());
 
-        await UntilAsync(() => Assert.Equal([(true, "Shop.Bill", "0000000000000abc")], _gaps.Select(gap => (gap.IsUnreadable, gap.MessageType!, gap.MessageId!))));
+        await UntilAsync(() => Assert.Equal([(true, "Shop.Bill", "0000000000000abc")],
+            _gaps.Select(gap => (gap.IsUnreadable, gap.MessageType!, gap.MessageId!))));
         await UntilAsync(async () => Assert.Equal(1, Assert.Single((await topics.Peer.InspectAsync()).Log.Subscriptions).Gaps));
     }
 
@@ -224,16 +235,19 @@ public sealed class ReadingTests : HandlerTestKit
         }
 
         Assert.Null(Activity.Current);
-        await UntilAsync(() => Assert.Equal([null, "System.FormatException"], spans.Select(span => span?.GetTagItem("error.type") as string).Order()));
+        await UntilAsync(
+            () => Assert.Equal([null, "System.FormatException"], spans.Select(span => span?.GetTagItem("error.type") as string).Order()));
         Assert.All(spans, span => Assert.Equal(
-            ("process orders", request.TraceId, "process"), (span!.DisplayName, span.TraceId, span.GetTagItem("messaging.operation.name"))));
+            ("process orders", request.TraceId, "process"),
+                (span!.DisplayName, span.TraceId, span.GetTagItem("messaging.operation.name"))));
     }
 
     [Fact]
     public async Task A_member_should_use_its_whole_concurrency_before_it_has_confirmed_anything()
     {
         var topics = (await StartTopicsAsync(1))[0];
-        var got = await CollectAsync<int>(topics, Orders, new() { Group = Billing, Concurrency = 8 }, (_, stop) => Task.Delay(Timeout.Infinite, stop));
+        var got = await CollectAsync<int>(
+            topics, Orders, new() { Group = Billing, Concurrency = 8 }, (_, stop) => Task.Delay(Timeout.Infinite, stop));
         await PublishAsync(topics, 0, 8);
         Assert.All(await TakeAsync(got, 8), each => Assert.Equal(1, each.Attempt));
     }
@@ -242,7 +256,8 @@ public sealed class ReadingTests : HandlerTestKit
     public async Task A_group_should_keep_an_order_from_the_moment_that_a_member_on_the_dispatchers_node_asks_for_one()
     {
         var topics = (await StartTopicsAsync(1))[0];
-        var unordered = await topics.HandleAsync<int>(Orders, new() { Group = Billing, Backoff = Moment }, (_, _) => throw new TimeoutException());
+        var unordered = await topics.HandleAsync<int>(
+            Orders, new() { Group = Billing, Backoff = Moment }, (_, _) => throw new TimeoutException());
         await PublishAsync(topics, 0, 20);
         var got = await CollectAsync<int>(topics, Orders, new() { Group = Billing, OrderBy = _ => "all" });
         await unordered.DisposeAsync();
@@ -256,7 +271,8 @@ public sealed class ReadingTests : HandlerTestKit
     {
         var topics = (await StartTopicsAsync(1))[0];
         var options = new SubscriptionOptions<int> { Start = hasStart ? SubscriptionStart.Beginning : default, Backoff = Moment };
-        var got = await CollectAsync(topics, Orders, options, (order, _) => order.Message == 0 ? throw new FormatException() : Task.CompletedTask);
+        var got = await CollectAsync(
+            topics, Orders, options, (order, _) => order.Message == 0 ? throw new FormatException() : Task.CompletedTask);
         await PublishAsync(topics, 0, 2);
         Assert.Equal([0, 0, 0, 1], (await TakeAsync(got, 4)).Select(each => each.Message));
         await WarnedAsync("drops", "FormatException");
@@ -292,7 +308,8 @@ public sealed class ReadingTests : HandlerTestKit
         ITopics topics, string topic, SubscriptionOptions<T> options, Func<Confirmable<T>, CancellationToken, Task>? then = null)
     {
         var got = Channel.CreateUnbounded<Confirmable<T>>();
-        await topics.HandleAsync(topic, options, (message, stop) => got.Writer.TryWrite(message) && then is not null ? then(message, stop) : Task.CompletedTask);
+        await topics.HandleAsync(
+            topic, options, (message, stop) => got.Writer.TryWrite(message) && then is not null ? then(message, stop) : Task.CompletedTask);
         return got.Reader;
     }
 

@@ -19,7 +19,8 @@ public sealed class FailingHandlerTests : HandlerTest
 
         Assert.Equal(Enumerable.Range(1, 300).Except([2]), ConfirmedBy(subscriber));
         Assert.Equal(299 + 7, subscriber.Deliveries.Count);
-        Assert.Equal((1, 7, false), ReportOf(node).Subscriptions.Select(each => (each.Failing, each.OldestFailure!.Attempts, each.IsStalled)).Single());
+        Assert.Equal((1, 7, false),
+            ReportOf(node).Subscriptions.Select(each => (each.Failing, each.OldestFailure!.Attempts, each.IsStalled)).Single());
     }
 
     [Theory]
@@ -37,7 +38,10 @@ public sealed class FailingHandlerTests : HandlerTest
         }
 
         var failures = ReportOf(node).Subscriptions.Single().OldestFailure!.Attempts;
-        subscriber.Handler = new SimulatedHandler { React = (_, attempt) => attempt > failures ? default : throw new InvalidOperationException("Attempts were forgotten.") };
+        subscriber.Handler = new SimulatedHandler
+        {
+            React = (_, attempt) => attempt > failures ? default : throw new InvalidOperationException("Attempts were forgotten."),
+        };
         Restart(node, crashes);
         Run(60);
 
@@ -56,7 +60,8 @@ public sealed class FailingHandlerTests : HandlerTest
         Assert.Equal([1], ConfirmedBy(subscriber));
         var report = Assert.Single(ReportOf(node).Subscriptions);
         Assert.True(report.IsStalled);
-        Assert.Contains(node.Life.Application.Warnings, text => text.Contains($"{report.OldestFailure!.Id:x16}") && text.Contains("holds up"));
+        Assert.Contains(
+            node.Life.Application.Warnings, text => text.Contains($"{report.OldestFailure!.Id:x16}") && text.Contains("holds up"));
     }
 
     [Theory]
@@ -75,7 +80,10 @@ public sealed class FailingHandlerTests : HandlerTest
     [Fact]
     public void Only_a_job_that_hangs_should_be_repeated_and_its_member_should_go_on_afterwards()
     {
-        var hangs = new SimulatedHandler { React = (message, attempt) => (message.Number, attempt) == (1, 1) ? new(HandlerEnd.Throws, TimeSpan.FromSeconds(40)) : default };
+        var hangs = new SimulatedHandler
+        {
+            React = (message, attempt) => (message.Number, attempt) == (1, 1) ? new(HandlerEnd.Throws, TimeSpan.FromSeconds(40)) : default,
+        };
         var (first, second) = (Handle(Member(), isGroup: true, hangs, work: 0.1), Handle(Member(), isGroup: true, hangs, work: 0.1));
         PublishObjects(Service.Nodes[0], 50);
         Run(41);
@@ -102,7 +110,10 @@ public sealed class FailingHandlerTests : HandlerTest
     public void Four_members_should_stay_busy_beside_a_job_of_a_minute()
     {
         Service.Log = new() { ConfirmTimeout = TimeSpan.FromMinutes(2) };
-        var handler = new SimulatedHandler { React = (message, _) => message.Number == 500 ? new(HandlerEnd.Confirms, TimeSpan.FromMinutes(1)) : default };
+        var handler = new SimulatedHandler
+        {
+            React = (message, _) => message.Number == 500 ? new(HandlerEnd.Confirms, TimeSpan.FromMinutes(1)) : default,
+        };
         var members = Enumerable.Range(0, 4).Select(_ => Handle(Member(), isGroup: true, handler, work: 0.01)).ToArray();
         PublishObjects(Service.Nodes[0], 5000);
 
@@ -222,6 +233,7 @@ public sealed class FailingHandlerTests : HandlerTest
         Run(2);
         Stop(Service.Nodes[0]);
         Run(40);
-        Assert.Equal(Enumerable.Range(1, 200).Select(number => (number, false)), first.Deliveries.Concat(second.Deliveries).Select(each => ((int)each.Message.Number, each.IsMarked)).Order());
+        Assert.Equal(Enumerable.Range(1, 200).Select(number => (number, false)),
+            first.Deliveries.Concat(second.Deliveries).Select(each => ((int)each.Message.Number, each.IsMarked)).Order());
     }
 }

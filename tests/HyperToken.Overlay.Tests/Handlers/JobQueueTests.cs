@@ -32,7 +32,8 @@ public sealed class JobQueueTests
                     break;
                 default:
                     queue.Advance(now += TimeSpan.FromSeconds(1));
-                    var expected = unfinished.Find(job => !job.IsTaken && job.NotBefore <= now && !unfinished.TakeWhile(each => each != job).Any(job.WaitsFor));
+                    var expected = unfinished.Find(
+                        job => !job.IsTaken && job.NotBefore <= now && !unfinished.TakeWhile(each => each != job).Any(job.WaitsFor));
                     Assert.Same(expected, queue.Take());
                     expected?.IsTaken = true;
                     break;

@@ -72,7 +72,8 @@ public sealed class SteeringTests : HandlerTest
         Restart(node);
         PublishObjects(other, 1);
         Run(5);
-        Assert.Equal([(4UL, true), (5UL, true), (6UL, false)], subscriber.Deliveries.Skip(5).Select(each => (each.Message.Number, each.IsMarked)));
+        Assert.Equal(
+            [(4UL, true), (5UL, true), (6UL, false)], subscriber.Deliveries.Skip(5).Select(each => (each.Message.Number, each.IsMarked)));
     }
 
     [Fact]
@@ -82,7 +83,8 @@ public sealed class SteeringTests : HandlerTest
         Handle(node, isGroup: true, FailingAt(HandlerEnd.Parks, 1));
         PublishObjects(node, 1);
         Run(5);
-        Assert.Contains("1 parked", Assert.IsType<SteeringRefused>(Ask(node, new RewindSubscription(NameOf(node, isGroup: true), TimeSpan.Zero))).Reason);
+        Assert.Contains("1 parked",
+            Assert.IsType<SteeringRefused>(Ask(node, new RewindSubscription(NameOf(node, isGroup: true), TimeSpan.Zero))).Reason);
     }
 
     [Theory]
@@ -128,6 +130,7 @@ public sealed class SteeringTests : HandlerTest
         Assert.Empty(Assert.IsType<SurveyResult>(Ask(stranger, new SurveySubscriptions())).Subscriptions);
         Send(stranger, node, new LogMessage { Steer = new Steer { Name = NameOf(node, isGroup: false) } });
         Run(1);
-        Assert.Equal((1, 1L, 1), (ReportOf(node).Subscriptions.Single().Parked, ReportOf(node).Counters.Refused, subscriber.Deliveries.Count));
+        Assert.Equal(
+            (1, 1L, 1), (ReportOf(node).Subscriptions.Single().Parked, ReportOf(node).Counters.Refused, subscriber.Deliveries.Count));
     }
 }

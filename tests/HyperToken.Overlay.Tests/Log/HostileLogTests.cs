@@ -227,7 +227,9 @@ public sealed class HostileLogTests : ServiceTest
             Service.RunFor(TimeSpan.FromSeconds(3));
             node.Start();
             var name = new CursorName { Node = nodes[(round + 1) % 3].Name, Name = SimulatedSubscriber.Name };
-            SteeringRequest request = round % 2 == 0 ? new SteerMessages(name, Id: null, IsRetry: true) : new RewindSubscription(name, TimeSpan.MaxValue);
+            SteeringRequest request = round % 2 == 0
+                ? new SteerMessages(name, Id: null, IsRetry: true)
+                : new RewindSubscription(name, TimeSpan.MaxValue);
             node.Life.DoAfter(TimeSpan.FromSeconds(2), () => node.Life.Parts.Signal(new LogRequest(request)));
             Service.RunFor(TimeSpan.FromSeconds(3));
             Assert.All(nodes, each => Assert.Single(ReportOf(each).Subscriptions));

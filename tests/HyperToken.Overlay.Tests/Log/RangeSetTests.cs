@@ -26,7 +26,8 @@ public sealed class RangeSetTests
                 model.ExceptWith(numbers);
             }
 
-            Assert.Equal(model, RangeSet.Of(set.Bounds).Ranges.SelectMany(range => Enumerable.Range((int)range.First, (int)(range.Last - range.First + 1))));
+            Assert.Equal(model, RangeSet.Of(set.Bounds).Ranges.SelectMany(range => Enumerable.Range((int)range.First,
+                (int)(range.Last - range.First + 1))));
             Assert.Equal(model.Count(number => !model.Contains(number - 1)), set.Ranges.Count);
         }
     }

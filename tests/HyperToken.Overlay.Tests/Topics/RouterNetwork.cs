@@ -36,7 +36,12 @@ internal sealed class RouterNetwork(ulong seed = 1)
     /// <summary>Starts a node that is linked to the last one only, so the others have to be introduced.</summary>
     public RouterNode Add(PeerId? id = null, string member = "", bool hasWorkers = true)
     {
-        var self = new TopicNode(id ?? PeerId.Derive(seed, ++_lives), session: null) { Life = ++_lives << 20, Member = member, HasWorkers = hasWorkers };
+        var self = new TopicNode(id ?? PeerId.Derive(seed, ++_lives), session: null)
+        {
+            Life = ++_lives << 20,
+            Member = member,
+            HasWorkers = hasWorkers,
+        };
 
         // No two clocks agree.
         var node = new RouterNode(this, self, TimeSpan.FromSeconds(_random.Next(1000)));

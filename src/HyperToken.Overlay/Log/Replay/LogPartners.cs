@@ -50,9 +50,11 @@ internal sealed class LogPartners(LogContext context)
         && All.All(peer => peer.IsSurveyed || peer.SilentSince + LogRequests.Timeout < context.Now);
 
     /// <summary>The other members of the cluster, without those that are known to run no peer.</summary>
-    public IEnumerable<string> MembersWithPeers => (_members ?? []).Where(member => context.Now >= member.VacantUntil).Select(member => member.Node);
+    public IEnumerable<string> MembersWithPeers =>
+        (_members ?? []).Where(member => context.Now >= member.VacantUntil).Select(member => member.Node);
 
-    public IEnumerable<string> UnlinkedMembers => MembersWithPeers.Except(Known.Where(peer => peer.IsLinked).Select(peer => peer.Node ?? ""));
+    public IEnumerable<string> UnlinkedMembers =>
+        MembersWithPeers.Except(Known.Where(peer => peer.IsLinked).Select(peer => peer.Node ?? ""));
 
     /// <summary>The members that rank first are the directory.</summary>
     public static PeerId DirectoryRankOf(string node) => HashOf(node);

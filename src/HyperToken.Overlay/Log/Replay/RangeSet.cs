@@ -17,7 +17,8 @@ internal sealed class RangeSet
 
     /// <summary>Whether a cursor's numbers are <see cref="Bounds"/>.</summary>
     public static bool AreBounds(IReadOnlyList<ulong> bounds) =>
-        bounds.Count % 2 == 0 && bounds.All(number => number is > 0 and <= long.MaxValue) && bounds.Zip(bounds.Skip(1)).All(pair => pair.First <= pair.Second);
+        bounds.Count % 2 == 0 && bounds.All(number => number is > 0 and <= long.MaxValue)
+            && bounds.Zip(bounds.Skip(1)).All(pair => pair.First <= pair.Second);
 
     public static RangeSet Of(IEnumerable<ulong> bounds)
     {

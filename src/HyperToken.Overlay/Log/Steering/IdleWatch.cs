@@ -51,7 +51,8 @@ internal sealed class IdleWatch(LogContext context, SubscriptionSurvey survey, L
         var key = info.Name.ToKey();
         var name = key.IsGroup || info.Name.Node == context.Settings.NodeName ? key.ShownName : $"{key.Name} (of {info.Name.Node})";
         return new SubscriptionReport(
-            key.ShownTopic, name, SubscriptionState.NoSubscriber, info.Behind, TimeSpan.FromMilliseconds(info.DelayMillis), Unconfirmed: 0, Gaps: 0)
+            key.ShownTopic, name, SubscriptionState.NoSubscriber, info.Behind, TimeSpan.FromMilliseconds(info.DelayMillis), Unconfirmed: 0,
+                Gaps: 0)
         {
             Failing = info.Failing,
             Parked = info.Parked,

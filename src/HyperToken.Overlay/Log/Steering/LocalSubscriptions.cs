@@ -30,7 +30,8 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
         if (Find(request.Name) is not { } subscription)
             return 0;
 
-        Delivery[] chosen = [.. request.HasId ? subscription.Window.All.Where(each => each.Stamp.Id == request.Id) : subscription.Window.Parked];
+        Delivery[] chosen =
+            [.. request.HasId ? subscription.Window.All.Where(each => each.Stamp.Id == request.Id) : subscription.Window.Parked];
         Array.ForEach(chosen, request.IsRetry ? subscription.Subscriber.Retry : subscription.Subscriber.Skip);
         subscription.SaveSoon();
         return (uint)chosen.Length;
@@ -134,7 +135,8 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
                 ? Math.Max(new Position(place.Read, place.Skipped).Next - 1, place.Done.LastOrDefault())
                 : 0;
             if (stream.Last > read)
-                (behind, oldest) = (behind + stream.Last - read, Instant.Min(oldest, Instant.Max(stream.FirstAt, new Instant(cursor.Saved))));
+                (behind, oldest) =
+                    (behind + stream.Last - read, Instant.Min(oldest, Instant.Max(stream.FirstAt, new Instant(cursor.Saved))));
         }
 
         return ((long)behind, oldest);

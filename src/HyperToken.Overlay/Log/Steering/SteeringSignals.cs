@@ -3,7 +3,9 @@ using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Log;
 
-/// <summary>An operator's request about the subscriptions of all nodes. Each may be answered with a <see cref="SteeringRefused"/>.</summary>
+/// <summary>
+/// An operator's request about the subscriptions of all nodes. Each may be answered with a <see cref="SteeringRefused"/>.
+/// </summary>
 internal abstract record SteeringRequest : NodeRequest;
 
 /// <summary>Answered with a <see cref="SurveyResult"/>.</summary>

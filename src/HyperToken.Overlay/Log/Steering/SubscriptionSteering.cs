@@ -5,13 +5,16 @@ using HyperToken.Overlay.Wiring;
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// Carries out operators' requests, on whatever node they arrive. The node that runs a subscription retries and skips its messages. A rewind
-/// or a deletion is a cursor of a higher generation, which goes to all nodes, so it works whether the subscription runs or not.
+/// Carries out operators' requests, on whatever node they arrive. The node that runs a subscription retries and skips its messages. A
+/// rewind or a deletion is a cursor of a higher generation, which goes to all nodes, so it works whether the subscription runs or not.
 /// </summary>
 internal sealed class SubscriptionSteering(
-    LogContext context, SubscriptionSurvey survey, LocalSubscriptions local, CursorKeepers keepers, LogPartners partners, LogRequests requests)
+    LogContext context, SubscriptionSurvey survey, LocalSubscriptions local, CursorKeepers keepers, LogPartners partners,
+        LogRequests requests)
 {
-    /// <summary>More than a running subscription adds to its version before it hears of the new cursor. A group adds microseconds.</summary>
+    /// <summary>
+    /// More than a running subscription adds to its version before it hears of the new cursor. A group adds microseconds.
+    /// </summary>
     private const ulong VersionLead = 60_000_000;
 
     private const string NoAnswer = "The node that runs it has not answered. List the subscriptions to see whether it has done it.";
@@ -69,7 +72,8 @@ internal sealed class SubscriptionSteering(
         }
     }
 
-    private void ReadFailed(SubscriptionRequest request, LogPeer? source, Action<FailedMessage[]> onRead) => survey.Read(source, request.Name, list =>
+    private void ReadFailed(SubscriptionRequest request, LogPeer? source, Action<FailedMessage[]> onRead) =>
+        survey.Read(source, request.Name, list =>
     {
         if (list is null)
             Refuse(request, NoAnswer);
@@ -91,7 +95,8 @@ internal sealed class SubscriptionSteering(
         void OnSteered(uint? count) => context.Answer(request.Caller, count switch
         {
             null => new SteeringRefused(NoAnswer),
-            0 when steer.HasId => new SteeringRefused($"The {steer.Name.Describe()} has no unconfirmed message {ObjectStamp.Format(steer.Id)}."),
+            0 when steer.HasId =>
+                new SteeringRefused($"The {steer.Name.Describe()} has no unconfirmed message {ObjectStamp.Format(steer.Id)}."),
             _ => (int)count,
         });
     }

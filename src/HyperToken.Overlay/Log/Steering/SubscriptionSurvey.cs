@@ -2,7 +2,9 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Log;
 
-/// <summary>Asks all members of the cluster, or outside one all neighbours, which subscriptions they run and which cursors they keep.</summary>
+/// <summary>
+/// Asks all members of the cluster, or outside one all neighbours, which subscriptions they run and which cursors they keep.
+/// </summary>
 internal sealed class SubscriptionSurvey(LogContext context, LocalSubscriptions local, LogPartners partners, LogRequests requests)
 {
     /// <summary>Beyond it, the rest of a node's list is left out.</summary>
@@ -24,7 +26,8 @@ internal sealed class SubscriptionSurvey(LogContext context, LocalSubscriptions 
 
     public void Advance()
     {
-        foreach (var survey in _waiting.Count == 0 ? [] : _waiting.FindAll(each => !partners.UnlinkedMembers.Any() || context.HasCome(each.Deadline)))
+        foreach (var survey in _waiting.Count == 0
+            ? [] : _waiting.FindAll(each => !partners.UnlinkedMembers.Any() || context.HasCome(each.Deadline)))
         {
             _waiting.Remove(survey);
             AskAll(survey.OnDone);
@@ -52,7 +55,8 @@ internal sealed class SubscriptionSurvey(LogContext context, LocalSubscriptions 
         void OnPage(SubscriptionList? page)
         {
             all.MergeFrom(page);
-            if (page is { HasMore: true } && page.Subscriptions.Count + page.Messages.Count > 0 && all.Subscriptions.Count + all.Messages.Count < MaxItems)
+            if (page is { HasMore: true } && page.Subscriptions.Count + page.Messages.Count > 0
+                && all.Subscriptions.Count + all.Messages.Count < MaxItems)
                 AskNext();
             else
                 onDone(page is null ? null : all);
@@ -77,14 +81,16 @@ internal sealed class SubscriptionSurvey(LogContext context, LocalSubscriptions 
         {
             Read(peer, failedOf: null, list =>
             {
-                var name = peer?.Node ?? (peer is null && context.IsMember ? context.Settings.NodeName : (peer?.Contact ?? context.Self).Id.ShortId);
+                var name = peer?.Node ?? (peer is null && context.IsMember
+                    ? context.Settings.NodeName : (peer?.Contact ?? context.Self).Id.ShortId);
                 found.AddRange(list?.Subscriptions.Select(info => new SurveyedSubscription(info, peer?.Contact.Id, name)) ?? []);
                 unheard.Remove(list is null ? "" : name);
                 if (--open > 0)
                     return;
 
                 // Outside a cluster, any node without a link to this one may run a group.
-                var merged = found.GroupBy(each => each.Info.Name, (name, copies) => Merge(copies, context.IsMember ? unheard.Count == 0 : !name.IsGroup));
+                var merged = found.GroupBy(
+                    each => each.Info.Name, (name, copies) => Merge(copies, context.IsMember ? unheard.Count == 0 : !name.IsGroup));
                 onDone(new SurveyResult([.. merged.Where(each => !each.Info.IsDeleted)], [.. unheard]));
             });
         }

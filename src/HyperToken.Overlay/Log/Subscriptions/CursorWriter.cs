@@ -94,7 +94,8 @@ internal sealed class CursorWriter(
 
         foreach (var saved in cursor.Streams)
         {
-            CursorFailure[] parked = [.. saved.Failures.Where(each => each.IsParked).Select(each => new CursorFailure(each) { Cause = "" })];
+            CursorFailure[] parked =
+                [.. saved.Failures.Where(each => each.IsParked).Select(each => new CursorFailure(each) { Cause = "" })];
             saved.Failures.Clear();
             saved.Failures.Add(parked);
         }

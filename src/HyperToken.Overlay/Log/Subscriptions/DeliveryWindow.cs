@@ -19,7 +19,9 @@ internal sealed class DeliveryWindow(LogContext context)
     private readonly Dictionary<long, LinkedListNode<Delivery>> _byNumber = [];
     private (long Open, long Parked) _bytes;
 
-    /// <summary>The number of open messages that the subscriber wants. Those that have failed do not count, so they hold up no others.</summary>
+    /// <summary>
+    /// The number of open messages that the subscriber wants. Those that have failed do not count, so they hold up no others.
+    /// </summary>
     public int Size { get; set; }
 
     /// <summary>A limit that the user has set counts from the oldest open message on, so 1 gives a strict order.</summary>
@@ -138,5 +140,6 @@ internal sealed class Delivery(long number, EnvelopeBody message, Instant at, Tr
 internal sealed record Failure(ulong Id, int Attempts, string Cause, Instant At, TimeSpan Pause, bool IsParked)
 {
     /// <summary>It is never more than the whole pause, whatever a clock has done.</summary>
-    public TimeSpan PauseLeftAt(Instant now) => TimeSpan.FromTicks(Math.Clamp((Pause - (now - Instant.Min(At, now))).Ticks, 0, Outcome.MaxPause.Ticks));
+    public TimeSpan PauseLeftAt(Instant now) =>
+        TimeSpan.FromTicks(Math.Clamp((Pause - (now - Instant.Min(At, now))).Ticks, 0, Outcome.MaxPause.Ticks));
 }

@@ -19,7 +19,8 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
     public IReadOnlyCollection<KeptCopy> All => _copies.Values;
 
     /// <summary>Those in memory, and those in the file that nobody has asked for since the start.</summary>
-    public IEnumerable<KeptCopy> Known => All.Concat((_stored ??= ReadStored())?.Where(copy => !_copies.ContainsKey(copy.Cursor.Name)) ?? []);
+    public IEnumerable<KeptCopy> Known =>
+        All.Concat((_stored ??= ReadStored())?.Where(copy => !_copies.ContainsKey(copy.Cursor.Name)) ?? []);
 
     /// <summary>Whether this node still has every cursor that it was sent within the time for which messages are kept.</summary>
     public bool RemembersAll => !_hasDropped && context.Now - context.StartedAt >= context.Settings.KeepFor;

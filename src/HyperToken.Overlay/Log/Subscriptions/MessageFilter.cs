@@ -7,7 +7,9 @@ using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Overlay.Log;
 
-/// <summary>Chooses the broadcasts of a named subscription: those of its topic or pattern, or without one those for the application.</summary>
+/// <summary>
+/// Chooses the broadcasts of a named subscription: those of its topic or pattern, or without one those for the application.
+/// </summary>
 internal sealed class MessageFilter(string topic)
 {
     private readonly byte[] _topic = Encoding.UTF8.GetBytes(topic);

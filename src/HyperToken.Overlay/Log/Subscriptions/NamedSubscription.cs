@@ -119,7 +119,8 @@ internal sealed class NamedSubscription
 
     public SubscriptionReport Report()
     {
-        var unconfirmed = _window.Open.Where(delivery => delivery.Failure is null).ToLookup(delivery => delivery.Track, delivery => delivery.Before.Next);
+        var unconfirmed = _window.Open.Where(delivery => delivery.Failure is null).ToLookup(
+            delivery => delivery.Track, delivery => delivery.Before.Next);
         var tracks = _running?.Reader.Tracks ?? [];
         var behind = tracks.Sum(track => Math.Max(0, (double)track.Stream.Last + 1 - unconfirmed[track].Append(track.Next).Min()));
         var oldest = tracks.Where(track => track.IsBehind)
@@ -132,7 +133,8 @@ internal sealed class NamedSubscription
             : _running.Writer.HasFailed ? SubscriptionState.CursorNotSaved
             : SubscriptionState.Running;
         return new SubscriptionReport(
-            Key.ShownTopic, Key.ShownName, state, (long)behind + _window.FailingCount, _context.Now - oldest, _window.Open.Count, _subscriber.GapCount)
+            Key.ShownTopic, Key.ShownName, state, (long)behind + _window.FailingCount, _context.Now - oldest, _window.Open.Count,
+                _subscriber.GapCount)
         {
             MayHaveLostCursor = _running?.Lineage.MayHaveLostEarlier == true && !Key.IsTransient,
             Failing = _window.FailingCount,
@@ -152,7 +154,8 @@ internal sealed class NamedSubscription
         {
             null => (_search.IsCertain ? SubscriptionOrigin.New : SubscriptionOrigin.NewOrLost, _start),
             { IsDeleted: true } => (SubscriptionOrigin.New, _start),
-            { IsRewound: true } => (SubscriptionOrigin.Rewound, new ReaderStart(Instant.Min(new Instant(found.Since), _context.Now), _context.Now)),
+            { IsRewound: true } =>
+                (SubscriptionOrigin.Rewound, new ReaderStart(Instant.Min(new Instant(found.Since), _context.Now), _context.Now)),
             _ => (SubscriptionOrigin.Cursor, default(ReaderStart)),
         };
         var isIncomplete = found is null ? _search.IsDamaged : origin == SubscriptionOrigin.Cursor && MayHaveForgotten(found);

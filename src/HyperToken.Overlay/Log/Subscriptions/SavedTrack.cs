@@ -87,5 +87,6 @@ internal static class SavedTrack
     };
 
     private static Failure Read(CursorFailure saved) =>
-        new(saved.Id, saved.Attempts, saved.Cause, new Instant(saved.At), TimeSpan.FromMilliseconds((long)saved.PauseMillis), saved.IsParked);
+        new(saved.Id, saved.Attempts, saved.Cause, new Instant(saved.At), TimeSpan.FromMilliseconds((long)saved.PauseMillis),
+            saved.IsParked);
 }

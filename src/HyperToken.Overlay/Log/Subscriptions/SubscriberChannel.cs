@@ -1,5 +1,4 @@
 using HyperToken.Overlay.Handlers;
-using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Log;
@@ -32,7 +31,8 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     public bool HasMoreToOffer => _toOffer.Count > 0;
 
     public bool IsStalled => window.IsFullOfParked
-        || (window.FailingCount > 0 && (window.Open.Count > window.FailingCount || !window.HasRoom) && context.Now - _movedAt >= StalledAfter);
+        || (window.FailingCount > 0 && (window.Open.Count > window.FailingCount || !window.HasRoom)
+            && context.Now - _movedAt >= StalledAfter);
 
     public bool Is(HostRef subscriber) => _subscriber?.Subscriber == subscriber;
 
@@ -71,7 +71,9 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
             Offer(delivery);
     }
 
-    /// <summary>Offers the messages that have come back. Returns false while one of them is not out yet: no later one may overtake it.</summary>
+    /// <summary>
+    /// Offers the messages that have come back. Returns false while one of them is not out yet: no later one may overtake it.
+    /// </summary>
     public bool TryOfferAgain()
     {
         if (_awaitsReturns && window.Open.Any(delivery => delivery.IsOut))
@@ -140,7 +142,8 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         if (delivery.Failure is not { } failure)
             return;
 
-        window.SetFailure(delivery, failure with { Attempts = failure.IsParked ? 0 : failure.Attempts, Pause = TimeSpan.Zero, IsParked = false });
+        window.SetFailure(
+            delivery, failure with { Attempts = failure.IsParked ? 0 : failure.Attempts, Pause = TimeSpan.Zero, IsParked = false });
         if (delivery.IsOut)
             Tell(new DeliveryHurried(delivery.Number));
         else if (IsAttached)
@@ -195,16 +198,21 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     {
         var (stamp, attempts) = (delivery.Stamp, (delivery.Failure?.Attempts ?? 0) + 1);
         _movedAt = window.FailingCount == 0 ? context.Now : _movedAt;
-        window.SetFailure(delivery, new Failure(stamp.Id, attempts, outcome.Cause, context.Now, outcome.Pause, outcome.Kind == OutcomeKind.Parked));
+        window.SetFailure(
+            delivery, new Failure(stamp.Id, attempts, outcome.Cause, context.Now, outcome.Pause, outcome.Kind == OutcomeKind.Parked));
         FailureCount++;
-        var (kind, news) = window.IsFullOfParked ? ("full", "is parked, and the subscription stops until parked messages are retried or skipped")
+        var (kind, news) =
+            window.IsFullOfParked ? ("full", "is parked, and the subscription stops until parked messages are retried or skipped")
             : delivery.IsParked ? ("parked", "is parked")
             : IsStalled ? ("stalled", "holds up later ones until it succeeds or is skipped")
             : ("failed", FormattableString.Invariant($"comes again in {outcome.Pause.TotalSeconds:0.###} s"));
-        context.Warn($"{kind} {key}", $"Message {stamp} of subscription {key} has failed in attempt {attempts}, and {news}. {outcome.Cause}");
+        context.Warn(
+            $"{kind} {key}", $"Message {stamp} of subscription {key} has failed in attempt {attempts}, and {news}. {outcome.Cause}");
     }
 
-    /// <summary>The subscription goes on, because the message would hold up all later ones. The next process may be able to read it.</summary>
+    /// <summary>
+    /// The subscription goes on, because the message would hold up all later ones. The next process may be able to read it.
+    /// </summary>
     private void OnUnreadable(Delivery delivery)
     {
         var (message, unreadable) = (delivery.Message, delivery.Track.Unreadable);
@@ -213,7 +221,8 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         if (unreadable.Ranges.Count > Track.MaxUnreadableRanges)
         {
             unreadable.Remove(unreadable.First, unreadable.Ranges[0].Last);
-            context.Warn($"too many unreadable {key}", $"Subscription {key} has too many unreadable messages, and will not offer the oldest again.");
+            context.Warn(
+                $"too many unreadable {key}", $"Subscription {key} has too many unreadable messages, and will not offer the oldest again.");
         }
 
         // A named subscriber has put the gap in the place of the message itself.
@@ -227,6 +236,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         }
 
         Tell(new GapFound(gap));
-        context.Warn($"unreadable {key}", $"No member of {key} can read message {delivery.Stamp}. It is a gap, and the next dispatcher tries again.");
+        context.Warn($"unreadable {key}",
+            $"No member of {key} can read message {delivery.Stamp}. It is a gap, and the next dispatcher tries again.");
     }
 }

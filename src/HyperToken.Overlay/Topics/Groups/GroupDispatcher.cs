@@ -126,7 +126,8 @@ internal sealed class GroupDispatcher(
             case Phase.Claiming when IsUncontested():
                 (_phase, Jobs) = (Phase.Starting, new GroupJobs(context, tasks, this) { IsOrdered = _ordering.Count > 0 });
                 _orderedBy = _ordering.Values.FirstOrDefault();
-                context.Signal(new LogRequest(new StartSubscription(Key, HostRef.None, _joinedAt, _ago) { Window = DeliveryWindow.MaxOpen }));
+                context.Signal(
+                    new LogRequest(new StartSubscription(Key, HostRef.None, _joinedAt, _ago) { Window = DeliveryWindow.MaxOpen }));
                 break;
 
             // The messages that wait have keys or have none, so a change of the order takes a new start.

@@ -123,7 +123,8 @@ internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDis
     {
         if (Choose(job, members) is { } member)
             tasks.Assign(job, member);
-        else if (context.HasCome(job.AddedAt + context.Log.GapTimeout) && group.Members.All(each => job.UnreadableOn?.Contains(each.Node) == true))
+        else if (context.HasCome(job.AddedAt + context.Log.GapTimeout)
+            && group.Members.All(each => job.UnreadableOn?.Contains(each.Node) == true))
             Settle(job, Outcome.Unreadable);
         else
             return false;
@@ -138,7 +139,8 @@ internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDis
         foreach (var member in members)
         {
             var rank = (member == job.FailedOn, LoadOf(member).Open, member.LastTurn);
-            if (HasRoom(member) && job.UnreadableOn?.Contains(member.Node) != true && (best.Member is null || rank.CompareTo(best.Rank) < 0))
+            if (HasRoom(member) && job.UnreadableOn?.Contains(member.Node) != true
+                && (best.Member is null || rank.CompareTo(best.Rank) < 0))
                 best = (member, rank);
         }
 

@@ -3,7 +3,8 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>Holds a <see cref="GroupDispatcher"/> for each group that has a member on this node.</summary>
-internal sealed class GroupTable(TopicContext context, IRouterOutput output, SessionTable sessions, Registry registry, RegistryExchange exchange)
+internal sealed class GroupTable(
+    TopicContext context, IRouterOutput output, SessionTable sessions, Registry registry, RegistryExchange exchange)
 {
     private readonly Dictionary<(string Topic, string Name), GroupDispatcher> _groups = [];
     private readonly GroupTasks _tasks = new(context, sessions);
@@ -16,7 +17,8 @@ internal sealed class GroupTable(TopicContext context, IRouterOutput output, Ses
     public void Join(string topic, string name)
     {
         if (!_groups.ContainsKey((topic, name)))
-            _groups.Add((topic, name), new GroupDispatcher(context, output, registry, exchange, _tasks, new(topic, name) { IsGroup = true }));
+            _groups.Add(
+                (topic, name), new GroupDispatcher(context, output, registry, exchange, _tasks, new(topic, name) { IsGroup = true }));
     }
 
     public void OnResult(TopicNode from, GroupTaskResult result) => _tasks.OnResult(from, result);

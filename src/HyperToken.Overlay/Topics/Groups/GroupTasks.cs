@@ -34,7 +34,8 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions)
         if (job.Assignments.Count == MaxAssignments)
             Remove(job.Assignments[0]);
 
-        var assignment = new Assignment(++_lastNumber, job, member) { Since = context.Now, LeaseUntil = job.IsMarked ? Instant.Zero : until };
+        var assignment =
+            new Assignment(++_lastNumber, job, member) { Since = context.Now, LeaseUntil = job.IsMarked ? Instant.Zero : until };
         _assignments.Add(assignment.Number, assignment);
         job.Assignments.Add(assignment);
         CheckBy(DueAt(assignment));

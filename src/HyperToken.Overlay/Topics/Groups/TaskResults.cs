@@ -22,7 +22,8 @@ internal static class TaskResults
     {
         { IsConfirmed: true } => Outcome.Confirmed,
         { IsParked: true } => new Outcome(OutcomeKind.Parked) { Cause = result.Cause },
-        { HasFailed: true } => new Outcome(OutcomeKind.Failed) { Cause = result.Cause, Pause = TimeSpan.FromMilliseconds((long)result.PauseMillis) },
+        { HasFailed: true } =>
+            new Outcome(OutcomeKind.Failed) { Cause = result.Cause, Pause = TimeSpan.FromMilliseconds((long)result.PauseMillis) },
         { IsUnreadable: true } => Outcome.Unreadable,
         _ => result.WasDelivered ? Outcome.Abandoned : Outcome.Returned,
     };

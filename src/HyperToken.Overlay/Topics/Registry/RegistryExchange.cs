@@ -78,7 +78,8 @@ internal sealed class RegistryExchange(TopicContext context, SessionTable sessio
 
     public void OnHello(TopicNode from, NodeHello hello)
     {
-        (from.Name, from.Member, from.HasWorkers) = (hello.Name[..Math.Min(hello.Name.Length, MaxNameLength)], hello.Member, hello.HasWorkers);
+        (from.Name, from.Member, from.HasWorkers) =
+            (hello.Name[..Math.Min(hello.Name.Length, MaxNameLength)], hello.Member, hello.HasWorkers);
         from.Contact = ContactCodec.Read(hello.Contact) is { } contact && contact.Id == from.Id && (!context.Contact.IsSigned || contact.Verify()) ? contact : null;
         sessions.OnHello(from);
         foreach (var id in hello.Nodes.Where(each => each.Length == PeerId.Size))
