@@ -5,6 +5,7 @@ using HyperToken.Benchmarks.Cluster;
 using HyperToken.Benchmarks.Crowded;
 using HyperToken.Benchmarks.CutOff;
 using HyperToken.Benchmarks.Encryption;
+using HyperToken.Benchmarks.Groups;
 using HyperToken.Benchmarks.Large;
 using HyperToken.Benchmarks.Live;
 using HyperToken.Benchmarks.Log;
@@ -31,6 +32,10 @@ switch (args)
         return await ClusterRun.RunAsync(args[1..]);
     case ["log"] or ["log", _]:
         return await LogRun.RunAsync(args.ElementAtOrDefault(1));
+    case ["groups", ..]:
+        return await GroupsRun.RunAsync(args[1..]);
+    case [GroupNode.Verb, var name, var port, var role] when Enum.TryParse<MemberKind>(name, out var kind):
+        return await GroupNode.RunAsync(kind, port, isMember: role == "member");
     case ["encryption"]:
         return await EncryptionRun.RunAsync();
     case ["catch-up"]:

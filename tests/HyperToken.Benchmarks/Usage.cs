@@ -4,6 +4,7 @@ using BenchmarkDotNet.Attributes;
 using HyperToken.Benchmarks.Cluster;
 using HyperToken.Benchmarks.Crowded;
 using HyperToken.Benchmarks.CutOff;
+using HyperToken.Benchmarks.Groups;
 using HyperToken.Benchmarks.Large;
 using HyperToken.Benchmarks.Live;
 using HyperToken.Benchmarks.Overload;
@@ -38,6 +39,7 @@ internal static class Usage
               cluster [OPTIONS]          topics in an Akka cluster, beside Akka.NET's DistributedPubSub on the same nodes
               encryption                 encrypted links beside plain ones: deliveries, and the cost of opening one
               log [NATS-SERVER]          the cost of log files; with the path of nats-server, beside JetStream
+              groups [OPTIONS]           a group of four processes: its rate beside JetStream, and how busy it keeps its members
               catch-up                   a node comes back to a million messages: its time and memory, and the latency of the others
               crowded [CLIENTS]          the memory of a relay while clients join and leave at once (CLIENTS: {CrowdedRun.DefaultClients})
 
@@ -47,6 +49,7 @@ internal static class Usage
             {SteadyRun.Usage}
             {LargeOptions.Usage}
             {ClusterOptions.Usage}
+            {GroupsOptions.Usage}
 
             Other options are BenchmarkDotNet's.
 

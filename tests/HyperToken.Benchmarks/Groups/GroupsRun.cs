@@ -1,0 +1,122 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using HyperToken.Tests.Shared;
+using static System.FormattableString;
+
+namespace HyperToken.Benchmarks.Groups;
+
+/// <summary>A group whose members are processes: its rate beside JetStream's pull consumers, and how busy it keeps slow members.</summary>
+internal static class GroupsRun
+{
+    private const int WarmUpRounds = 2;
+    private const int JobMillis = 10;
+
+    public static async Task<int> RunAsync(string[] args)
+    {
+        if (GroupsOptions.Read(args) is not { } options)
+        {
+            await Console.Error.WriteLineAsync(GroupsOptions.Usage);
+            return 2;
+        }
+
+        if (options.Only != "busy" && !await TryCompareRatesAsync(options))
+            return 2;
+        if (options.Only != "rate")
+            await MeasureBusyAsync(options);
+
+        return 0;
+    }
+
+    /// <summary>Returns false if the server of NATS cannot be started.</summary>
+    private static async Task<bool> TryCompareRatesAsync(GroupsOptions options)
+    {
+        var (folder, port) = (Directory.CreateTempSubdirectory("hypertoken-groups").FullName, Ports.Free());
+        using var server = new Process();
+        server.StartInfo = new(options.NatsServer, ["-a", "127.0.0.1", "-p", $"{port}", "-js", "-sd", folder, "-l", $"{folder}/log"]);
+        try
+        {
+            server.Start();
+        }
+        catch (Win32Exception failure)
+        {
+            Directory.Delete(folder);
+            await Console.Error.WriteLineAsync($"{failure.Message}\nName the server with --nats-server, or run --only busy.");
+            return false;
+        }
+
+        try
+        {
+            await CompareRatesAsync(options, port);
+            return true;
+        }
+        finally
+        {
+            server.Kill();
+            await server.WaitForExitAsync();
+            Directory.Delete(folder, recursive: true);
+        }
+    }
+
+    private static async Task CompareRatesAsync(GroupsOptions options, int natsPort)
+    {
+        using var theirs = new Team(MemberKind.JetStream, natsPort, options.Calls);
+        await theirs.StartAsync();
+        using var ours = new Team(MemberKind.Methods, Ports.Free(), options.Calls);
+        await ours.StartAsync();
+
+        List<(double, double)> backlog = [], live = [];
+        for (var round = 0; round < WarmUpRounds + options.Rounds; round++)
+        {
+            backlog.Add(await BothAsync(team => team.WorkOffAsync((options.Messages, 0))));
+            live.Add(await BothAsync(team => team.KeepUpAsync(options.Messages)));
+        }
+
+        Console.WriteLine($"""
+            {Team.Members} members with empty handlers, {options.Messages} messages of {Jobs.Bytes} bytes, {options.Calls} calls open.
+            Messages a second in {options.Rounds} rounds, on {Environment.ProcessorCount} cores. Every message was handled once.
+
+            | | HyperToken, median | worst | JetStream, median | worst | ratio, median | worst |
+            | --- | --: | --: | --: | --: | --: | --: |
+            {Row(new Ratio("a backlog", MoreIsBetter: true, backlog[WarmUpRounds..]))}
+            {Row(new Ratio("while publishing", MoreIsBetter: true, live[WarmUpRounds..]))}
+
+            """);
+
+        async Task<(double, double)> BothAsync(Func<Team, Task<Round>> run) => ((await run(theirs)).PerSecond, (await run(ours)).PerSecond);
+
+        static string Row(Ratio rates) =>
+            Invariant($"| {rates.Name} | {rates.Ours:#,0} | {rates.Rounds.Min(round => round.Ours):#,0} ")
+            + Invariant($"| {rates.Theirs:#,0} | {rates.Rounds.Min(round => round.Theirs):#,0} ")
+            + Invariant($"| {rates.Median:0.00} | {rates.Each.Min():0.00} |");
+    }
+
+    private static async Task MeasureBusyAsync(GroupsOptions options)
+    {
+        var shortJobs = (Count: Team.Members * options.Seconds * 1000 / JobMillis, JobMillis);
+        Console.WriteLine($"""
+            {Team.Members} members work off {shortJobs.Count} jobs of {JobMillis} ms. The share of the time that each spends in its handler:
+
+            | members | | each | lowest |
+            | --- | --- | --- | --: |
+            """);
+        foreach (var kind in (MemberKind[])[MemberKind.Methods, MemberKind.Actors])
+        {
+            using var team = new Team(kind, Ports.Free(), options.Calls);
+            await team.StartAsync();
+            await team.KeepUpAsync(options.Messages);
+
+            // The backlog is empty once the last job has begun, so members may be idle from then on.
+            var alone = await team.WorkOffAsync(shortJobs);
+            Print("short jobs only", alone.BusyShares(until: alone.All.Max(job => job.Began)));
+
+            // The short jobs are enough for all members, so those beside the long job cannot run out of work.
+            var beside = await team.WorkOffAsync((1, options.Seconds * 1000), shortJobs);
+            Print($"during one job of {options.Seconds} s", beside.BusyShares(until: beside.All.MinBy(job => job.Number).Ended));
+
+            void Print(string name, IEnumerable<double> shares) =>
+                Console.WriteLine($"| {kind} | {name} | {string.Join(", ", shares.Select(Percent))} | {Percent(shares.Min())} |");
+        }
+
+        static string Percent(double share) => Invariant($"{share * 100:0.0} %");
+    }
+}
