@@ -1,12 +1,14 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Globalization;
 using System.Net.WebSockets;
 using System.Text;
+using System.Text.RegularExpressions;
 
 namespace HyperToken.EndToEnd.Tests;
 
 /// <summary>The sample in <c>src/samples/Shop</c>, which starts its processes itself.</summary>
-public sealed class ShopTests : IDisposable
+public sealed partial class ShopTests : IDisposable
 {
     private readonly int _port = Ports.FreeInARow(4);
     private readonly ConcurrentQueue<string> _lines = [];
@@ -42,6 +44,57 @@ public sealed class ShopTests : IDisposable
         // This also waits for the end of the output, which all processes share: it comes when the last of them has ended.
         await _shop.WaitForExitAsync().WaitAsync(Patience.Limit);
         Assert.Equal(0, _shop.ExitCode);
+    }
+
+    [Fact]
+    public async Task An_order_without_a_price_should_be_parked_found_and_retried_by_the_commands_of_the_readme()
+    {
+        var readme = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "Shop.md"));
+        var commands = CurlCommand().Matches(readme);
+        Assert.Equal(4, commands.Count);
+        var (order, list, setPrice, retry) = (commands[0], commands[1], commands[2], commands[3]);
+        await PrintsAsync("The shop is open.");
+        using var http = new HttpClient();
+
+        await RunAsync(order);
+        await ListsAsync("""[{"isParked":true,"attempts":3,"cause":"KeyNotFoundException: Honey has no price.","message":{"id":""");
+        await BillsAnotherOrderAsync("Tea");
+
+        await RunAsync(setPrice);
+        Assert.Equal("""{"retried":1}""", await RunAsync(retry));
+        await Patience.UntilAsync(() => Bills().Contains("Ada: 6.50 for Honey"), () => string.Join('\n', _lines));
+        await ListsAsync("[]");
+
+        // The packed copies come before this order of the same customer, so they would be billed by now.
+        await PrintsAsync("node 1 hears: Honey is packed");
+        await PrintsAsync("node 1 hears: Tea is packed");
+        await BillsAnotherOrderAsync("Cake");
+        Assert.Equal(["Ada: 3.00 for Tea", "Ada: 6.50 for Honey", "Ada: 4.00 for Cake"], Bills());
+
+        async Task<string> RunAsync(Match curl)
+        {
+            var method = curl.Groups["method"] is { Success: true } named ? new HttpMethod(named.Value) : HttpMethod.Get;
+            var port = _port + int.Parse(curl.Groups["node"].Value, CultureInfo.InvariantCulture);
+            using var request = new HttpRequestMessage(method, $"http://127.0.0.1:{port}{curl.Groups["path"]}");
+            using var answer = await http.SendAsync(request);
+            return await answer.EnsureSuccessStatusCode().Content.ReadAsStringAsync();
+        }
+
+        Task ListsAsync(string start)
+        {
+            var last = "";
+            return Patience.UntilAsync(async () => (last = await RunAsync(list)).StartsWith(start, StringComparison.Ordinal), () => last);
+        }
+
+        async Task BillsAnotherOrderAsync(string article)
+        {
+            (await http.PostAsync($"http://127.0.0.1:{_port}/orders/{article}?customer=Ada", content: null)).EnsureSuccessStatusCode();
+            await Patience.UntilAsync(
+                () => Bills().Any(bill => bill.EndsWith(article, StringComparison.Ordinal)), () => string.Join('\n', _lines));
+        }
+
+        IEnumerable<string> Bills() =>
+            _lines.Select(line => line.Split(" bills ")).Where(parts => parts.Length == 2).Select(parts => parts[1]);
     }
 
     [Fact]
@@ -82,6 +135,9 @@ public sealed class ShopTests : IDisposable
         _shop.WaitForExit();
         _shop.Dispose();
     }
+
+    [GeneratedRegex("""^curl (-X (?<method>\w+) )?"http://127\.0\.0\.1:520(?<node>[0-2])(?<path>/[^"]*)"\r?$""", RegexOptions.Multiline)]
+    private static partial Regex CurlCommand();
 
     private Task PrintsAsync(string text) => Patience.UntilAsync(
         () => _lines.Any(line => line.StartsWith(text, StringComparison.Ordinal)), () => $"'{text}' is missing in\n{string.Join('\n', _lines)}");

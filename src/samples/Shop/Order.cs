@@ -5,7 +5,7 @@ using HyperToken.Topics;
 namespace Shop;
 
 /// <summary>The processes of the shop tell each other that somebody has ordered an article, or that the warehouse has packed it.</summary>
-internal sealed record Order(Guid Id, string Article, string TakenBy, bool IsPacked = false) : IShopEvent
+internal sealed record Order(Guid Id, string Article, string Customer, string TakenBy, bool IsPacked = false) : IShopEvent
 {
     public const string Topic = "orders";
 

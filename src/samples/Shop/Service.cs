@@ -3,6 +3,7 @@ using Akka.Hosting;
 using HyperToken.Clustering;
 using HyperToken.Relay;
 using HyperToken.Serializers;
+using HyperToken.Topics;
 
 namespace Shop;
 
@@ -14,6 +15,8 @@ internal static class Service
         var builder = WebApplication.CreateBuilder(args);
         var (name, url) = (builder.Configuration["name"]!, builder.Configuration["urls"]!);
         builder.Services.AddHealthChecks();
+        builder.Services.AddSingleton<PriceList>().AddScoped<Ledger>();
+        builder.Services.AddSingleton<ITopics>(services => ClusterPeer.Of(services.GetRequiredService<ActorSystem>()).Topics);
         builder.Services.AddAkka("shop", akka => akka
             .AddHocon($$"""
                 akka {
@@ -26,6 +29,8 @@ internal static class Service
                 """, HoconAddMode.Prepend)
             .WithHyperion<IShopEvent>()
             .WithHyperToken(new ClusterPeerOptions { Address = url.Replace("http", "ws", StringComparison.Ordinal) })
+            .WithTopicHandler<PriceList, Price>(Price.Topic, new())
+            .WithTopicHandler<Billing, Order>(Order.Topic, Billing.Options)
             .WithActors((system, registry) => registry.Register<OrderBook>(system.ActorOf(Props.Create(() => new OrderBook(name)), "orders"))));
 
         var app = builder.Build();
@@ -33,13 +38,21 @@ internal static class Service
         app.MapHealthChecks("/ready");
         app.MapGet("/", () => Results.File(Path.Combine(AppContext.BaseDirectory, "page.html"), "text/html"));
         app.MapGet("/orders", (IRequiredActor<OrderBook> book) => book.ActorRef.Ask<Order[]>(new OrderBook.Recall()));
-        app.MapPost("/orders/{article}", async (string article, ActorSystem system) =>
+        app.MapPost("/orders/{article}", async (string article, string? customer, ActorSystem system) =>
         {
             var node = ClusterPeer.Of(system);
-            var order = new Order(Guid.NewGuid(), article, name);
+            var order = new Order(Guid.NewGuid(), article, customer ?? "a guest", name);
             await order.AnnounceAsync(node.Peer, node.Topics);
             return order;
         });
+        app.MapPut("/prices/{article}", (string article, decimal amount, ITopics topics) =>
+            topics.PublishAsync(Price.Topic, new Price(article, amount)));
+
+        // A real shop lets only its operators call these routes and the one for prices.
+        var billing = SubscriptionId.Group(Order.Topic, Billing.Group);
+        app.MapGet("/billing/failed", async (ITopics topics) => (await topics.Subscriptions.FailedAsync(billing))
+            .Select(failed => new { failed.IsParked, failed.Attempts, failed.Cause, failed.Message }));
+        app.MapPost("/billing/retry", async (ITopics topics) => new { Retried = await topics.Subscriptions.RetryParkedAsync(billing) });
         return app;
     }
 }

@@ -1,0 +1,12 @@
+namespace Shop;
+
+/// <summary>Stands in for a database session, such as a <c>DbContext</c>. It is scoped, so each message gets its own.</summary>
+internal sealed class Ledger(IConfiguration settings)
+{
+    /// <summary>An order can come again after a crash. A real ledger makes its id a unique key, so that nobody pays twice.</summary>
+    public Task ChargeAsync(Order order, decimal amount, CancellationToken cancellationToken)
+    {
+        var line = FormattableString.Invariant($"{settings["name"]} bills {order.Customer}: {amount:0.00} for {order.Article}");
+        return Console.Out.WriteLineAsync(line.AsMemory(), cancellationToken);
+    }
+}
