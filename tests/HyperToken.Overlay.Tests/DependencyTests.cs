@@ -23,7 +23,7 @@ public sealed class DependencyTests
         ["Keepers"],
         ["Records", "Claims", "Broadcast", "Supernode", "Joining"],
         ["Peer"],
-        ["Clients", "Log", "Relaying", "Status", "Topics", "Wiring"],
+        ["Clients", "Handlers", "Log", "Relaying", "Status", "Topics", "Wiring"],
     ];
 
     /// <summary>Types that lower layers may use, down to the named one, each with its reason. Subtypes are included.</summary>

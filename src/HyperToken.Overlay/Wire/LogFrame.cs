@@ -1,7 +1,6 @@
 using Google.Protobuf;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Wire;
@@ -38,7 +37,7 @@ internal sealed record LogFrame(LogMessage Message) : Frame
         && cursor.Streams.DistinctBy(each => each.Stream).Count() == cursor.Streams.Count
         && cursor.Streams.All(
             each => IsPlace(each.Stream, each.Read | each.Skipped | each.Lease | each.Start | each.ResumeAfter | each.ResumeTo)
-                && RangeSet.AreBounds(each.Done) && RangeSet.AreBounds(each.Unreadable)
+                && AreRanges(each.Done) && AreRanges(each.Unreadable)
                 && each.Failures.All(failure => failure is { Attempts: >= 0 and < int.MaxValue / 2, At: >= 0 }))
         && cursor.Gaps.Count <= MaxGaps && cursor.Gaps.All(gap => gap.Publisher.Length is 0 or PeerId.Size && gap.First <= gap.Last && gap.Last <= long.MaxValue);
 
@@ -65,6 +64,9 @@ internal sealed record LogFrame(LogMessage Message) : Frame
     private static bool IsValid(Head head) => IsPlace(head.Stream, head.Last) && head.Publisher.Length is 0 or PeerId.Size;
 
     private static bool IsValid(CursorName? name) => name is { Node.Length: <= MaxNameLength, Topic.Length: <= MaxNameLength, Name.Length: <= MaxNameLength };
+
+    private static bool AreRanges(IReadOnlyList<ulong> bounds) => bounds.Count % 2 == 0
+        && bounds.All(number => number is > 0 and <= long.MaxValue) && bounds.Zip(bounds.Skip(1)).All(pair => pair.First <= pair.Second);
 
     private static bool IsPlace(ByteString stream, ulong number) => stream.Length == StreamId.Size && number <= long.MaxValue;
 }

@@ -15,11 +15,6 @@ internal sealed class RangeSet
     /// <summary>The first and the last number of each range, as a cursor keeps them.</summary>
     public IEnumerable<ulong> Bounds => _ranges.SelectMany(range => (ulong[])[range.First, range.Last]);
 
-    /// <summary>Whether a cursor's numbers are <see cref="Bounds"/>.</summary>
-    public static bool AreBounds(IReadOnlyList<ulong> bounds) =>
-        bounds.Count % 2 == 0 && bounds.All(number => number is > 0 and <= long.MaxValue)
-            && bounds.Zip(bounds.Skip(1)).All(pair => pair.First <= pair.Second);
-
     public static RangeSet Of(IEnumerable<ulong> bounds)
     {
         var set = new RangeSet();
