@@ -64,7 +64,7 @@ internal sealed class MixedService : IAsyncLifetime
     }
 
     /// <summary>Starts a node, and waits until it has joined the cluster of a seed node, which may be itself, and has subscribed.</summary>
-    public Task StartAsync(ServiceNode node, Libraries libraries, ServiceNode seed)
+    public Task StartAsync(ServiceNode node, Libraries libraries, ServiceNode seed, string settings = "")
     {
         // The files of the command list the libraries of its folder, the native ones included.
         var folder = libraries == Libraries.Today ? AppContext.BaseDirectory : Released;
@@ -75,7 +75,7 @@ internal sealed class MixedService : IAsyncLifetime
             "--runtimeconfig", Path.Combine(folder, "hypertoken.runtimeconfig.json"),
             Path.Combine(folder, Program),
         ];
-        node.Start([seed], _settings[node]);
+        node.Start([seed], $"{_settings[node]}\n{settings}");
         return UntilAsync($"{node} is ready", () => node.IsReady);
     }
 

@@ -16,6 +16,24 @@ public sealed class ReleasedLogTests : IAsyncLifetime
     public Task Files_of_today_should_go_on_where_they_were_after_a_rollback() => GoOnFromFilesAsync(Libraries.Today, Libraries.Released);
 
     [ReleasedFact]
+    public async Task A_rollback_should_repeat_the_messages_since_an_unconfirmed_one_with_marks_and_skip_none()
+    {
+        var member = _service.Add("member", hasFile: true, isMember: true);
+        await _service.StartAsync(member, Libraries.Today, seed: member, $"{ServiceProgram.Forgets} = 2");
+        for (var round = 0; round < 5; round++)
+            await _service.PublishAsync(member);
+
+        await _service.HandleAsync();
+        await _service.StopAsync(member);
+        var before = member.AsMember.Count;
+        await _service.StartAsync(member, Libraries.Released, seed: member);
+        await _service.UntilAsync("the release repeats them", () => member.AsMember.Count >= before + 99);
+
+        var repeated = member.AsMember.Skip(before).Select(each => (each.Number.Value, each.IsMarked));
+        Assert.Equal(Enumerable.Range(2, 99).Select(value => (value, true)), repeated);
+    }
+
+    [ReleasedFact]
     public async Task Cursors_that_members_keep_should_outlast_a_rolling_upgrade_and_a_rolling_rollback()
     {
         var (first, second) = (_service.Add("first"), _service.Add("second"));

@@ -12,6 +12,7 @@ internal sealed class Reporter : ReceiveActor
     public Reporter(string kind, Reports reports, TimeSpan work)
     {
         var reportsConfirmations = Context.System.Settings.Config.GetBoolean(ServiceProgram.IsObserved);
+        var forgotten = $"/{Context.System.Settings.Config.GetInt(ServiceProgram.Forgets)}";
         if (work == TimeSpan.Zero)
             Receive<Confirmable>(number => Confirm(Begin(number)));
         else
@@ -38,6 +39,9 @@ internal sealed class Reporter : ReceiveActor
 
         void Confirm(Confirmable number)
         {
+            if (((string)number.Message).EndsWith(forgotten, StringComparison.Ordinal))
+                return;
+
             number.Confirm();
             if (reportsConfirmations)
                 reports.Write($"{kind}-confirmed", number.Message);

@@ -31,6 +31,9 @@ internal sealed class ServiceProgram(ActorSystem system, HyperTokenTopics topics
     /// <summary>Under this setting, <c>named</c> and <c>member</c> are the times that those subscribers need for a message.</summary>
     public const string Work = "service.work";
 
+    /// <summary>The setting with the value of the numbers that the subscribers never confirm.</summary>
+    public const string Forgets = "service.forgets";
+
     public const string Topic = "numbers";
     public const string Subscription = "reporter";
     public const string Group = "workers";
