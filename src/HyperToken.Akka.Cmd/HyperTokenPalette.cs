@@ -37,6 +37,7 @@ internal static class HyperTokenPalette
         new(
             "topics", "Shows who subscribes to a topic or to any, on all nodes.", [new(NameSwitch, "name", "The topic. Without it, all are shown.", IsMandatory: false), Peer],
             typed => AskAsync(typed, "topics", typed.TextAfter(NameSwitch))),
+        .. SubscriptionCommands.All(Peer),
         new(
             "lookup", "Looks for a peer of the network, and shows who is closest to it.", [new(IdSwitch, "id", "The id to look for, 64 hexadecimal digits."), Peer],
             typed => AskAsync(typed, "lookup", typed.TextAfter(IdSwitch))),

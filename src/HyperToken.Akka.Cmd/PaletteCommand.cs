@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Akka.Actor;
 using HyperToken.Node.Inspect;
+using HyperToken.Node.Reporting;
 
 namespace HyperToken.Commands;
 
@@ -31,7 +32,7 @@ internal sealed record PaletteCommand(string Name, string Help, IReadOnlyList<Pa
         }
         catch (Exception failed)
         {
-            return (failed.Message, IsError: true);
+            return (Printable.Of(failed.Message), IsError: true);
         }
     }
 }

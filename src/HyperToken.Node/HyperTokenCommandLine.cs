@@ -15,6 +15,7 @@ using HyperToken.Node.Simulate;
 using HyperToken.Node.Simulate.Search;
 using HyperToken.Node.Soak;
 using HyperToken.Node.Status;
+using HyperToken.Node.Subscriptions;
 using HyperToken.Node.Up;
 using HyperToken.Relay.Admin;
 using HyperToken.Simulation;
@@ -102,6 +103,7 @@ internal static class HyperTokenCommandLine
         root.Subcommands.Add(SimulateCommand.Create(simulator, searcher));
         root.Subcommands.Add(StatusCommand.Create());
         root.Subcommands.Add(InspectCommand.Create());
+        root.Subcommands.Add(SubscriptionsCommand.Create());
         root.Subcommands.Add(ReloadCommand.Create());
         root.Subcommands.Add(LogCommand.Create());
         root.Subcommands.Add(HealthCommand.Create());

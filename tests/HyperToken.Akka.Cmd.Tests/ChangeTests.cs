@@ -13,6 +13,10 @@ public sealed class ChangeTests
     [InlineData("broadcast -t hello")]
     [InlineData("strategy -n naive")]
     [InlineData("leave")]
+    [InlineData("retry -n billing -i all")]
+    [InlineData("skip -n billing -i all")]
+    [InlineData("rewind -n billing -s 10m")]
+    [InlineData("delete -n billing")]
     public async Task Changes_should_be_off_by_default(string line)
     {
         await using var pbm = new Terminal();

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Text;
 using System.Text.Json;
+using System.Threading.Channels;
 using Akka.Actor;
 using HyperToken.Node.MessageLog;
 using HyperToken.Node.Reporting;
@@ -9,6 +10,7 @@ using HyperToken.Node.Tests.Simulate;
 using HyperToken.Overlay.Topics;
 using HyperToken.Relay.Overlay;
 using HyperToken.Topics;
+using HyperToken.UserInput;
 
 namespace HyperToken.Node.Tests;
 
@@ -29,17 +31,24 @@ public sealed class LogVerbTests : IDisposable
         var peer = await StartAsync(system, "Grüße\u001b[2J\nforged");
         var topics = await HyperTokenTopics.StartAsync(peer);
         await peer.BroadcastAsync("photo\a", new byte[] { 0xFF, 0xD8 });
+        var ids = Channel.CreateUnbounded<string>();
+        await topics.HandleAsync<byte[]>(">", new(), (each, stop) => ids.Writer.WriteAsync(each.Id, stop).AsTask());
         await topics.PublishAsync("orders", "tea"u8.ToArray());
         await topics.PublishAsync("prices", "7"u8.ToArray());
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        var (order, price) = (await ids.Reader.ReadAsync(patience.Token), await ids.Reader.ReadAsync(patience.Token));
 
         Assert.Equal(
-            ["#1 line: Grüße·[2J·forged", "#2 photo·: (2 bytes, not text)", "#3 orders: tea", "#4 prices: 7"],
+            ["#1 line: Grüße·[2J·forged", "#2 photo·: (2 bytes, not text)", $"#3/{order} orders: tea", $"#4/{price} prices: 7"],
             (await LinesAsync(LogPath)).Select(line => line.Split($"Z {peer.Id.ShortId} ")[1]));
 
         var events = (await LinesAsync(LogPath, "--json")).Select(line => JsonSerializer.Deserialize<JsonElement>(line)).ToArray();
         Assert.Equal("Grüße\u001b[2J\nforged", events[0].GetProperty("text").GetString());
         Assert.Equal([0xFF, 0xD8], events[1].GetProperty("base64").GetBytesFromBase64());
-        Assert.Equal("event at from number type topic manifest text time", string.Join(' ', events[2].EnumerateObject().Select(field => field.Name)));
+        Assert.Equal(order, events[2].GetProperty("id").GetString());
+        Assert.Equal(
+            "event at from number id type topic manifest text time",
+            string.Join(' ', events[2].EnumerateObject().Select(field => field.Name)));
 
         using var config = new TemporaryFile(Setting);
         Assert.EndsWith("orders: tea", Assert.Single(await LinesAsync("--config", config.Path, "--topic", "orders", "--since", "1h")));
@@ -133,7 +142,9 @@ public sealed class LogVerbTests : IDisposable
     [InlineData("2030-01-30 08:15:07+01:00", "2030-01-30T07:15:07Z")]
     [InlineData("2030-01-30T08:15:00.123Z", "2030-01-30T08:15:00.123Z")]
     public void Since_should_be_an_age_or_a_time(string text, string time) =>
-        Assert.Equal(DateTimeOffset.Parse(time, CultureInfo.InvariantCulture), SinceOption.TryParse(text, new DateTimeOffset(2030, 1, 31, 12, 0, 0, TimeSpan.Zero)));
+        Assert.Equal(
+            DateTimeOffset.Parse(time, CultureInfo.InvariantCulture),
+            PastTime.TryParse(text, new DateTimeOffset(2030, 1, 31, 12, 0, 0, TimeSpan.Zero)));
 
     public void Dispose() => _folder.Dispose();
 

@@ -26,6 +26,7 @@ public sealed class SubscriptionOptionTests : IDisposable
             await publisher.ShowsAsync("own");
             await publisher.Input.WriteLineAsync("live");
             Assert.Equal([("before", false), ("live", false)], await StopAfterAsync(late, "live"));
+            Assert.DoesNotContain("--since has no effect", late.Output);
         }
 
         await publisher.Input.WriteLineAsync("meanwhile");
@@ -41,7 +42,8 @@ public sealed class SubscriptionOptionTests : IDisposable
         }
 
         await publisher.Input.WriteLineAsync("last");
-        using var back = NodeProcess.Start(subscriber);
+        using var back = NodeProcess.Start([.. subscriber, "--since", "all"]);
+        await back.ShowsAsync("hypertoken subscriptions rewind billing TIME");
         Assert.Equal([("meanwhile", true), ("last", false)], await StopAfterAsync(back, "last"));
     }
 

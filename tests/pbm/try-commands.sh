@@ -82,6 +82,13 @@ try 'links: 1' "$peer" hypertoken links
 try 'supernodes:' "$relay" hypertoken roles
 try 'counters:' "$relay" hypertoken stats
 check "hypertoken log" eventually answers 'billing +- +running' "$peer" hypertoken log
+try 'billing +named' "$peer" hypertoken subscriptions
+try 'messages: 0' "$peer" hypertoken failed -n billing
+try 'no failed message' "$peer" hypertoken show -n billing -i 0
+try 'is named' "$relay" hypertoken retry -n nobody -i all
+try 'is named' "$relay" hypertoken skip -n nobody -i all
+try 'is named' "$relay" hypertoken rewind -n nobody -s 10m
+try 'is named' "$relay" hypertoken delete -n nobody
 try 'found +yes' "$peer" hypertoken lookup -i "$(field relay ready id)"
 check "changes are off by default" answers 'switched off' "$peer" hypertoken leave
 try 'reached' "$relay" hypertoken broadcast -t "several words"

@@ -52,6 +52,9 @@ internal sealed record HostState(HyperTokenPeer Peer, PeerReport Report)
             yield return Text($"It has {open} of {limit} files open, and refuses connections near the limit. Raise ulimit -n or LimitNOFILE.");
         if (Peer.Memory.Authentication?.Admission.RecentOtherSecret is { } stranger)
             yield return $"It has refused {stranger}, which uses another network secret. If that is one of yours, give both the same secrets and run 'hypertoken reload'.";
+
+        foreach (var sentence in SubscriptionTroubles.Of(Report.Log))
+            yield return sentence;
     }
 
     /// <summary>A certificate that lives for days only is in order until its last quarter.</summary>

@@ -1,4 +1,6 @@
+using System.Text.Json.Serialization;
 using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Topics;
 using HyperToken.Peers;
 
 namespace HyperToken.Inspection;
@@ -19,12 +21,20 @@ internal sealed class LogQuery(HyperTokenPeer peer) : IInspectionQuery
 internal sealed record LogView(
     string Id, string? NodeName, bool IsNameTaken, long? FileBytes, string? FileFailure, IReadOnlyList<SubscriptionView> Subscriptions, LogCounters Counters)
 {
+    public IReadOnlyList<UnattendedView> Unattended { get; init; } = [];
+
+    public IReadOnlyList<string> Troubles { get; init; } = [];
+
     public static LogView Of(PeerReport report, string nodeName)
     {
         var log = report.Log;
         return new LogView(
             report.Self.Id.ToString(), nodeName.Length > 0 ? nodeName : null, log.HasTwin, log.FileBytes, log.FileFailure,
-            [.. log.Subscriptions.Select(SubscriptionView.Of)], log.Counters);
+            [.. log.Subscriptions.Select(SubscriptionView.Of)], log.Counters)
+        {
+            Unattended = [.. log.Unattended.Select(UnattendedView.Of)],
+            Troubles = SubscriptionTroubles.Of(log),
+        };
     }
 }
 
@@ -33,10 +43,40 @@ internal sealed record SubscriptionView(string Name, string? Topic, string State
 {
     public bool MayHaveLostCursor { get; init; }
 
+    public int Failing { get; init; }
+
+    public int Parked { get; init; }
+
+    public bool IsStalled { get; init; }
+
+    /// <summary>This and the next two describe the <see cref="SubscriptionReport.OldestFailure"/>, if there is one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? OldestFailed { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? Attempts { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Cause { get; init; }
+
     public static SubscriptionView Of(SubscriptionReport report) => new(
         report.Name, report.Topic.Length > 0 ? report.Topic : null, Words.Of(report.State), report.Behind, Math.Round(report.Delay.TotalMilliseconds),
         report.Unconfirmed, report.Gaps)
     {
         MayHaveLostCursor = report.MayHaveLostCursor,
+        Failing = report.Failing,
+        Parked = report.Parked,
+        IsStalled = report.IsStalled,
+        OldestFailed = report.OldestFailure is { } failure ? ObjectStamp.Format(failure.Id) : null,
+        Attempts = report.OldestFailure?.Attempts,
+        Cause = report.OldestFailure?.Cause,
     };
+}
+
+/// <summary>Shows a subscription or a group that has a backlog and runs nowhere.</summary>
+internal sealed record UnattendedView(string Name, string? Topic, long Behind, double DelayMs, int Failing, int Parked)
+{
+    public static UnattendedView Of(SubscriptionReport report) => new(
+        report.Name, report.Topic.Length > 0 ? report.Topic : null, report.Behind, Math.Round(report.Delay.TotalMilliseconds),
+        report.Failing, report.Parked);
 }

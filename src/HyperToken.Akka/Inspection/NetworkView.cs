@@ -70,13 +70,21 @@ public sealed record NodeView(
     double AnswerMs,
     IReadOnlyList<string> Linked)
 {
-    /// <summary>Its named subscriptions that are furthest behind.</summary>
+    /// <summary>Its named subscriptions that have failed messages, or are furthest behind.</summary>
     [JsonInclude]
     internal IReadOnlyList<SubscriptionView> Subscriptions { get; init; } = [];
 
     /// <summary>The number of all its named subscriptions.</summary>
     [JsonInclude]
     internal int SubscriptionCount { get; init; }
+
+    /// <summary>Some of the subscriptions and groups that have a backlog and run nowhere. One node reports them for all.</summary>
+    [JsonInclude]
+    internal IReadOnlyList<UnattendedView> Unattended { get; init; } = [];
+
+    /// <summary>The number of all those.</summary>
+    [JsonInclude]
+    internal int UnattendedCount { get; init; }
 
     /// <summary>How many of its links over a network have each kind of encryption.</summary>
     [JsonInclude]
@@ -105,6 +113,8 @@ public sealed record NodeView(
     {
         Subscriptions = [.. status.Subscriptions.Select(SubscriptionView.Of)],
         SubscriptionCount = status.SubscriptionCount,
+        Unattended = [.. status.Unattended.Select(UnattendedView.Of)],
+        UnattendedCount = status.UnattendedCount,
         Encryption = status.Encryption.ToDictionary(),
         Topics = status.Topics.ToDictionary(),
         TopicCount = status.TopicCount,

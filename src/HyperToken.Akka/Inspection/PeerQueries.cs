@@ -19,6 +19,7 @@ public static class PeerQueries
             new Lookup(inspector),
             new LogQuery(peer),
             new TopicsQuery(peer),
+            new SubscriptionsQuery(peer),
         ];
     }
 

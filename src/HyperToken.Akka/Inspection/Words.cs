@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using HyperToken.Overlay.Identity;
 
@@ -9,6 +10,9 @@ internal static class Words
     /// <summary>Returns the name of a value in camel case, like the fields of an answer.</summary>
     public static string Of<TEnum>(TEnum value)
         where TEnum : struct, Enum => JsonNamingPolicy.CamelCase.ConvertName(value.ToString());
+
+    /// <summary>Returns a time in UTC, as <c>hypertoken log</c> prints it and <c>--since</c> reads it.</summary>
+    public static string Of(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
     /// <summary>Returns milliseconds, to the microsecond.</summary>
     public static double Milliseconds(TimeSpan span) => Math.Round(span.TotalMilliseconds, 3);

@@ -4,7 +4,7 @@ using HyperToken.Node.CommandLine;
 
 namespace HyperToken.Node.Inspect;
 
-/// <summary>The options of the verbs that ask an admin endpoint: <c>inspect</c>, <c>status</c> and <c>reload</c>.</summary>
+/// <summary>The options of the verbs that ask an admin endpoint, such as <c>inspect</c> and <c>status</c>.</summary>
 internal sealed class AskOptions
 {
     /// <summary>The environment variable with the token. Unlike a command line, other users of the machine cannot see it.</summary>

@@ -10,7 +10,7 @@ internal static class InspectHelp
           links      its open links: their encryption, frames and bytes in and out, what is queued, what was dropped
           roles      its role and score; the supernodes of a leaf, the leaves of a supernode
           stats      all counters of the peer, and memory and garbage collection of the process
-          log        how far each named subscription is behind, and the state of the log file
+          log        how far each named subscription is behind, its failed messages, and the state of the log file
           network    all peers of the network; 'hypertoken status' shows it as a table
           cluster    the members of its Akka cluster: status, roles, the leader, who is unreachable, and who has a peer
           relay      clients, other relays, and counters of messages and connections; only a relay answers it

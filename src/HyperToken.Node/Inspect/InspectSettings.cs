@@ -9,7 +9,8 @@ internal sealed record InspectSettings
     /// <summary>The admin endpoint to ask if the user names none.</summary>
     public const string DefaultUrl = "127.0.0.1:9100";
 
-    private static readonly string[] PlainQueries = ["peer", "table", "links", "roles", "stats", "log", "topics", "network", "cluster", "relay"];
+    private static readonly string[] PlainQueries =
+        ["peer", "table", "links", "roles", "stats", "log", "topics", "subscriptions", "network", "cluster", "relay"];
 
     /// <summary>The admin endpoint: the URL before <c>admin</c>, with a slash at the end.</summary>
     public required Uri Endpoint { get; init; }
@@ -19,6 +20,12 @@ internal sealed record InspectSettings
 
     /// <summary>The query's argument; null for none.</summary>
     public string? Argument { get; init; }
+
+    /// <summary>Further arguments, which go into the URL's query string.</summary>
+    public IReadOnlyList<(string Name, string Value)> Parameters { get; init; } = [];
+
+    /// <summary>Completes "it cannot …" for a process that does not know the request. With null, its own refusal is shown.</summary>
+    public string? Ability { get; init; }
 
     /// <summary>Whether the request changes the process.</summary>
     public bool IsCommand { get; init; }
@@ -38,7 +45,8 @@ internal sealed record InspectSettings
     /// <summary>The query's URL.</summary>
     public Uri Question => new(
         Endpoint,
-        "admin" + (Query is null ? "" : $"/{Uri.EscapeDataString(Query)}") + (Argument is null ? "" : $"/{Uri.EscapeDataString(Argument)}"));
+        "admin" + (Query is null ? "" : $"/{Uri.EscapeDataString(Query)}") + (Argument is null ? "" : $"/{Uri.EscapeDataString(Argument)}")
+        + string.Concat(Parameters.Select((each, index) => $"{(index == 0 ? '?' : '&')}{each.Name}={Uri.EscapeDataString(each.Value)}")));
 
     /// <summary>Puts the default URL before a query that stands alone, as in <c>inspect cluster</c>. If a host has that name, the word stays a URL.</summary>
     public static async Task<(string Url, string? Query)> CompleteAsync(string first, string? second, Func<string, Task<bool>> isHost) =>

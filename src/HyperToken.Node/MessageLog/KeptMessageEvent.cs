@@ -13,6 +13,7 @@ namespace HyperToken.Node.MessageLog;
 /// <param name="At">The time of its arrival.</param>
 /// <param name="From">The id of its publisher.</param>
 /// <param name="Number">Its number, which begins at 1 with each start of the publisher.</param>
+/// <param name="Id">Its id, as handlers and <c>hypertoken subscriptions</c> show it.</param>
 /// <param name="Type">The type of the broadcast.</param>
 /// <param name="Topic">The topic of an object.</param>
 /// <param name="Manifest">The serializer's name for the type of an object.</param>
@@ -24,6 +25,7 @@ internal sealed record KeptMessageEvent(
     string At,
     string From,
     ulong Number,
+    string Id,
     string Type,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Topic,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Manifest,
@@ -37,12 +39,14 @@ internal sealed record KeptMessageEvent(
     {
         var content = (published?.Content ?? message.Payload).Span;
         var text = message.ClientId is not null ? PeerMessageEvent.TextOf(message) : Utf8.IsValid(content) ? Encoding.UTF8.GetString(content) : null;
+        var id = ObjectStamp.Format(ObjectStamp.Of(message, arrivedAt: default).Id);
         return new KeptMessageEvent(
-            Timestamp.Of(at), message.Origin.ToString(), message.Sequence, message.Type, published?.Topic, published?.Manifest,
+            Timestamp.Of(at), message.Origin.ToString(), message.Sequence, id, message.Type, published?.Topic, published?.Manifest,
             published is null ? null : ObjectTypes.FindName(published), message.ClientId, text, text is null ? content.ToArray() : null);
     }
 
-    public override IEnumerable<string> ToLines() => [$"{At} {Client ?? From[..8]} #{Number} {Topic ?? Type}: {Text ?? Describe()}"];
+    public override IEnumerable<string> ToLines() =>
+        [$"{At} {Client ?? From[..8]} #{Number}{(Topic is null ? "" : $"/{Id}")} {Topic ?? Type}: {Text ?? Describe()}"];
 
     private string Describe() => $"({(ObjectType is null ? "" : $"{ObjectType}, ")}{Figure.Count(Base64!.Length, "byte")}, not text)";
 }

@@ -3,6 +3,7 @@ using System.CommandLine.Help;
 using HyperToken.Node.CommandLine;
 using HyperToken.Node.Reporting;
 using HyperToken.Node.Up;
+using HyperToken.UserInput;
 
 namespace HyperToken.Node.MessageLog;
 
@@ -13,7 +14,8 @@ internal static class LogCommand
     private const string Variable = "HYPERTOKEN_MESSAGE_LOG";
 
     private const string Help = """
-        Each line has the time of arrival in UTC, the publisher, the message's number, its topic or type, and its content. The command only reads, so the peer may run meanwhile.
+        Each line has the time of arrival in UTC, the publisher, the message's number, its topic or type, and its content.
+        An object's id follows its number. The command only reads, so the peer may run meanwhile.
 
         Exit code:
           0  all was printed, or --follow was stopped
@@ -47,7 +49,8 @@ internal static class LogCommand
             var (output, error) = (parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error);
             var run = new LogRun(parsed.GetValue(topic), new EventWriter(output, parsed.GetValue(json)), error);
             using var signals = StopSignals.OrClosedOutput(cancellation);
-            return await run.RunAsync(path, SinceOption.TryParse(parsed.GetValue(since), DateTimeOffset.UtcNow), parsed.GetValue(follow), signals.Token);
+            var start = PastTime.TryParse(parsed.GetValue(since), DateTimeOffset.UtcNow);
+            return await run.RunAsync(path, start, parsed.GetValue(follow), signals.Token);
         });
         command.Options.Add(new HelpOption { Action = new VerbHelp(Help) });
         return command;

@@ -1,14 +1,24 @@
 using Akka.Streams.Dsl;
+using HyperToken.Inspection;
+using HyperToken.Node.Peer;
 using HyperToken.Node.Reporting;
 using HyperToken.Node.Streams;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Log;
+using HyperToken.UserInput;
 
 namespace HyperToken.Node.MessageLog;
 
 /// <summary>Prints the broadcasts of a named subscription, and confirms each when standard output has taken it.</summary>
-internal sealed class PrintedSubscription(string name, SubscriptionStart start)
+/// <param name="name">Its name.</param>
+/// <param name="since">The value of <c>--since</c>, or null.</param>
+internal sealed class PrintedSubscription(string name, string? since)
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
+
+    private readonly SubscriptionStart _start = PastTime.TryParse(since, DateTimeOffset.UtcNow) is not { } time ? SubscriptionStart.Now
+        : time > DateTimeOffset.UnixEpoch ? SubscriptionStart.At(time)
+        : SubscriptionStart.Beginning;
 
     /// <summary>Subscribes until the peer stops. The task ends when the subscription has begun.</summary>
     /// <param name="peer">The peer.</param>
@@ -18,15 +28,25 @@ internal sealed class PrintedSubscription(string name, SubscriptionStart start)
     {
         try
         {
-            await peer.NamedSource(name, start, gap => output.Report(new GapEvent(gap.Publisher?.ToString(), gap.Count)))
+            var subscriber = NamedStreams.SourceOf<EnvelopeBody>(peer, topics: null, new SubscriptionKey(Topic: "", name), _start, OnGap)
                 .To(Sink.ForEachAsync<Confirmable<EnvelopeBody>>(parallelism: 1, message => PrintAsync(message, eventsOf(message), peer, output)))
                 .Run(peer.Extension.Materializer);
+            await subscriber.BegunAsync();
+            if (since is not null && subscriber.HadCursor)
+            {
+                output.Report(new PeerWarningEvent(
+                    $"--since has no effect, because subscription '{name}' exists and goes on where it was. To move it, start the peer " +
+                    $"with --admin and run 'hypertoken subscriptions rewind {SubscriptionTroubles.ToType(name)} TIME'."));
+            }
+
             output.Report(new SubscribedEvent(name));
         }
         catch (PeerUnavailableException)
         {
             // The peer has stopped before the subscription began, and reports that itself.
         }
+
+        void OnGap(SubscriptionGap gap) => output.Report(new GapEvent(gap.Publisher?.ToString(), gap.Count));
     }
 
     private async Task PrintAsync(Confirmable<EnvelopeBody> message, ProgramEvent[] events, HyperTokenPeer peer, EventWriter output)

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using HyperToken.UserInput;
 
 namespace HyperToken.Node.MessageLog;
@@ -7,30 +6,14 @@ namespace HyperToken.Node.MessageLog;
 /// <summary>The option <c>--since</c>: the time at which <c>log</c> or a new subscription begins.</summary>
 internal static class SinceOption
 {
-    private const string Allowed = "all, an age such as 30s, 10m or 2d, or a time in UTC such as 2030-01-31 or 2030-01-31T18:00";
-
-    private static readonly string[] DateFormats = ["yyyy-MM-dd", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK"];
-
     public static Option<string?> Create(string effect)
     {
-        var option = new Option<string?>("--since") { Description = $"{effect}: {Allowed}", HelpName = "TIME" };
+        var option = new Option<string?>("--since") { Description = $"{effect}: {PastTime.Allowed}", HelpName = "TIME" };
         option.Validators.Add(result =>
         {
-            if (TryParse(result.GetValue(option), DateTimeOffset.UtcNow) is null)
-                result.AddError($"--since is '{result.GetValue(option)}'; allowed: {Allowed}");
+            if (PastTime.TryParse(result.GetValue(option), DateTimeOffset.UtcNow) is null)
+                result.AddError($"--since is '{result.GetValue(option)}'; allowed: {PastTime.Allowed}");
         });
         return option;
-    }
-
-    /// <summary>Returns the time that a text names, or null if it names none. All messages are those since 1970.</summary>
-    public static DateTimeOffset? TryParse(string? text, DateTimeOffset now)
-    {
-        text = text?.Trim() ?? "";
-        if (text.Equals("all", StringComparison.OrdinalIgnoreCase))
-            return DateTimeOffset.UnixEpoch;
-        if (Units.ReadTime(text) is { Ticks: >= 0 } age)
-            return age < now - DateTimeOffset.UnixEpoch ? now - age : DateTimeOffset.UnixEpoch;
-
-        return DateTimeOffset.TryParseExact(text.Replace(' ', 'T'), DateFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var date) ? date : null;
     }
 }

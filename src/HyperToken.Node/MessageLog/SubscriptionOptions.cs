@@ -30,8 +30,5 @@ internal sealed class SubscriptionOptions
 
     /// <summary>Returns the subscription that the options ask for, or null.</summary>
     public PrintedSubscription? Read(ParseResult parsed) =>
-        parsed.GetValue(_name) is { } name ? new PrintedSubscription(name, StartAt(SinceOption.TryParse(parsed.GetValue(_since), DateTimeOffset.UtcNow))) : null;
-
-    private static SubscriptionStart StartAt(DateTimeOffset? since) =>
-        since is not { } time ? SubscriptionStart.Now : time > DateTimeOffset.UnixEpoch ? SubscriptionStart.At(time) : SubscriptionStart.Beginning;
+        parsed.GetValue(_name) is { } name ? new PrintedSubscription(name, parsed.GetValue(_since)) : null;
 }

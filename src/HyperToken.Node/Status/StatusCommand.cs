@@ -21,9 +21,14 @@ internal static class StatusCommand
 
         A second table has the named subscriptions, if there are any:
           state       running; starting, while it looks for its cursor; cursorNotSaved, while neither a file nor a member takes that; noSubscriber
+          stalled     in place of running: failed or parked messages hold up the others
           behind      broadcasts that it has yet to confirm, or to pass over because they are of other topics
           delay       the age of the oldest of them
           gaps        how often it has missed messages that nobody kept any more
+          failing     messages that have failed and will come again
+          parked      messages that wait for 'hypertoken subscriptions retry' or 'skip'
+
+        The table 'unattended' has the subscriptions and groups that have a backlog and run nowhere.
 
         Below the tables stand the troubles of each process with their remedies, and the fingerprints of the network secrets while these differ or change.
 

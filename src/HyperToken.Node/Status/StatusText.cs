@@ -13,7 +13,10 @@ internal static class StatusText
     private static readonly string[] TopicColumns = ["topic", "on", "subscribers"];
     private static readonly string[] Columns = ["name", "role", "version", "up", "answer", "clients", "links", "sent", "delivered", "copies", "repaired", "dropped", "memory", "encryption"];
     private static readonly string[] ClientColumns = ["client", "from", "since", "sends/s", "has sent", "gets/s", "has got", "waiting", "dropped"];
-    private static readonly string[] SubscriptionColumns = ["subscription", "topic", "on", "state", "behind", "delay", "unconfirmed", "gaps"];
+    private static readonly string[] UnattendedColumns = ["unattended", "topic", "behind", "delay", "failing", "parked"];
+
+    private static readonly string[] SubscriptionColumns =
+        ["subscription", "topic", "on", "state", "behind", "delay", "unconfirmed", "gaps", "failing", "parked"];
 
     /// <param name="answer">A <see cref="NetworkView"/>, perhaps of another version.</param>
     public static IEnumerable<string> Of(JsonElement answer)
@@ -21,7 +24,8 @@ internal static class StatusText
         var network = answer.Deserialize<NetworkView>(JsonSerializerOptions.Web)!;
         yield return Summary(network);
         yield return "";
-        foreach (var line in Table([Columns, .. network.Nodes.Select(Row)], words: 3).Concat(Topics(network.Nodes)).Concat(Subscriptions(network.Nodes)))
+        var nodes = Table([Columns, .. network.Nodes.Select(Row)], words: 3);
+        foreach (var line in nodes.Concat(Topics(network.Nodes)).Concat(Subscriptions(network.Nodes)).Concat(Unattended(network.Nodes)))
             yield return line;
 
         string[] notes = [.. Secrets(network.Nodes), .. Absent(network), .. network.Nodes.SelectMany(node => node.Troubles, (node, trouble) => $"trouble at {node.Name}: {trouble}")];
@@ -88,11 +92,24 @@ internal static class StatusText
             .Select(each => Row(each.Subscription, each.Node))
             .ToArray();
         var omissions = nodes.Where(node => node.SubscriptionCount > node.Subscriptions.Count).Select(node =>
-            $"{Printable.Of(node.Name)} has {node.SubscriptionCount - node.Subscriptions.Count} more, which are less behind: 'hypertoken inspect log' there shows all");
+            $"{Printable.Of(node.Name)} has {node.SubscriptionCount - node.Subscriptions.Count} more: " +
+            "'hypertoken inspect log' there shows all");
         var doubts = nodes.SelectMany(node => node.Subscriptions.Where(each => each.MayHaveLostCursor), (node, subscription) =>
             $"{Printable.Of(subscription.Name)} on {Printable.Of(node.Name)} has begun anew. " +
             "Unless that was its first start, its cursor is lost");
-        return rows.Length == 0 ? [] : ["", .. Table([SubscriptionColumns, .. rows], words: 4), .. doubts, .. omissions];
+        var failures = nodes.SelectMany(node => node.Subscriptions.Where(each => each.OldestFailed is not null), (node, each) =>
+            Printable.Of($"oldest failed message of {each.Name} on {node.Name}: {each.OldestFailed}, " +
+                $"{Figure.Count(each.Attempts ?? 0, "attempt")}: {each.Cause}"));
+        return rows.Length == 0 ? [] : ["", .. Table([SubscriptionColumns, .. rows], words: 4), .. failures, .. doubts, .. omissions];
+    }
+
+    private static IEnumerable<string> Unattended(IReadOnlyList<NodeView> nodes)
+    {
+        string[][] rows = [.. nodes.SelectMany(node => node.Unattended).OrderByDescending(each => each.DelayMs).Select(Row)];
+        string[] omission = nodes.Any(node => node.UnattendedCount > node.Unattended.Count)
+            ? ["There are more: 'hypertoken subscriptions' shows all"]
+            : [];
+        return rows.Length == 0 ? [] : ["", .. Table([UnattendedColumns, .. rows], words: 2), .. omission];
     }
 
     private static string Summary(NetworkView network)
@@ -151,11 +168,23 @@ internal static class StatusText
         Printable.Of(subscription.Name),
         Printable.Of(subscription.Topic ?? Figure.None),
         Printable.Of(node.Name),
-        Printable.Of(subscription.State),
+        subscription is { IsStalled: true, State: "running" } ? "stalled" : Printable.Of(subscription.State),
         Text($"{subscription.Behind}"),
         Span(TimeSpan.FromMilliseconds(subscription.DelayMs)),
         Text($"{subscription.Unconfirmed}"),
         Text($"{subscription.Gaps}"),
+        Text($"{subscription.Failing}"),
+        Text($"{subscription.Parked}"),
+    ];
+
+    private static string[] Row(UnattendedView subscription) =>
+    [
+        Printable.Of(subscription.Name),
+        Printable.Of(subscription.Topic ?? Figure.None),
+        Text($"{subscription.Behind}"),
+        Span(TimeSpan.FromMilliseconds(subscription.DelayMs)),
+        Text($"{subscription.Failing}"),
+        Text($"{subscription.Parked}"),
     ];
 
     private static string Span(TimeSpan span) => span switch

@@ -9,7 +9,10 @@ internal static class UpQueries
     public static IReadOnlyList<IInspectionQuery> Of(UpNetwork network) =>
     [
         new Peers(network),
-        .. PeerQueries.Of(network.Live[0].Peer).Select(query => query.Argument is null ? (IInspectionQuery)new OfAnyPeer(query, network) : new OfFirstPeer(query, network)),
+
+        // The peers of a run have no subscriptions.
+        .. PeerQueries.Of(network.Live[0].Peer).Where(query => query is not SubscriptionsQuery)
+            .Select(query => query.Argument is null ? (IInspectionQuery)new OfAnyPeer(query, network) : new OfFirstPeer(query, network)),
     ];
 
     private static IInspectionQuery Find(UpPeer peer, string name) => PeerQueries.Of(peer.Peer).Single(query => query.Name == name);

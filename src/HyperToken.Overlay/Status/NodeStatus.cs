@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Handlers;
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
@@ -73,11 +74,17 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     /// <summary>The first 64 bits of the ids of peers to which it has links.</summary>
     public IReadOnlyList<ulong> Linked { get; init; } = [];
 
-    /// <summary>Its named subscriptions, those that are furthest behind first.</summary>
+    /// <summary>Its named subscriptions, those with failed messages first, then those that are furthest behind.</summary>
     internal IReadOnlyList<SubscriptionReport> Subscriptions { get; init; } = [];
 
     /// <summary>Their number, which includes those that the answer leaves out.</summary>
     internal int SubscriptionCount { get; init; }
+
+    /// <inheritdoc cref="LogReport.Unattended"/>
+    internal IReadOnlyList<SubscriptionReport> Unattended { get; init; } = [];
+
+    /// <summary>Their number, which includes those that the answer leaves out.</summary>
+    internal int UnattendedCount { get; init; }
 
     /// <summary>How many of its links over a network have each kind of encryption.</summary>
     internal IReadOnlyList<KeyValuePair<string, int>> Encryption { get; init; } = [];
@@ -122,6 +129,8 @@ public sealed record NodeStatus(string Name, string Version, string Role)
             Hops = (uint)Hops,
             Subscriptions = { Subscriptions.Take(MaxSubscriptions).Select(Write) },
             SubscriptionCount = (uint)SubscriptionCount,
+            Unattended = { Unattended.Take(MaxSubscriptions).Select(Write) },
+            UnattendedCount = (uint)UnattendedCount,
             Encryption = { Encryption.ToDictionary(kind => kind.Key, kind => (uint)kind.Value) },
             Topics = { Topics.Take(MaxTopics).DistinctBy(topic => Cut(topic.Key)).ToDictionary(topic => Cut(topic.Key), topic => (uint)topic.Value) },
             TopicCount = (uint)TopicCount,
@@ -161,6 +170,8 @@ public sealed record NodeStatus(string Name, string Version, string Role)
             Linked = told.Linked,
             Subscriptions = [.. told.Subscriptions.Take(MaxSubscriptions).Select(Read)],
             SubscriptionCount = Int(told.SubscriptionCount),
+            Unattended = [.. told.Unattended.Take(MaxSubscriptions).Select(Read)],
+            UnattendedCount = Int(told.UnattendedCount),
             Encryption = [.. told.Encryption.Where(kind => kind.Key.Length <= MaxNameLength).Take(MaxEncryptions).Select(kind => KeyValuePair.Create(kind.Key, Int(kind.Value)))],
             Topics = [.. told.Topics.Where(topic => topic.Key.Length <= MaxNameLength).Take(MaxTopics).Select(topic => KeyValuePair.Create(topic.Key, Int(topic.Value)))],
             TopicCount = Int(told.TopicCount),
@@ -187,6 +198,12 @@ public sealed record NodeStatus(string Name, string Version, string Role)
         Unconfirmed = (uint)report.Unconfirmed,
         Gaps = (ulong)report.Gaps,
         MayHaveLostCursor = report.MayHaveLostCursor,
+        Failing = (uint)report.Failing,
+        Parked = (uint)report.Parked,
+        IsStalled = report.IsStalled,
+        OldestFailure = report.OldestFailure is { } failure
+            ? new StatusFailure { Id = failure.Id, Attempts = (uint)failure.Attempts, Cause = failure.Cause, IsParked = failure.IsParked }
+            : null,
     };
 
     private static SubscriptionReport Read(StatusSubscription told) =>
@@ -194,7 +211,15 @@ public sealed record NodeStatus(string Name, string Version, string Role)
             Int(told.Unconfirmed), Long(told.Gaps))
         {
             MayHaveLostCursor = told.MayHaveLostCursor,
+            Failing = Int(told.Failing),
+            Parked = Int(told.Parked),
+            IsStalled = told.IsStalled,
+            OldestFailure = told.OldestFailure is { } failure ? Read(failure) : null,
         };
+
+    private static Failure Read(StatusFailure told) => new(
+        told.Id, Int(told.Attempts), told.Cause[..Math.Min(told.Cause.Length, Outcome.MaxCauseLength)], Instant.Zero, TimeSpan.Zero,
+        told.IsParked);
 
     private static string Cut(string name) => name.Length <= MaxNameLength ? name : name[..MaxNameLength];
 

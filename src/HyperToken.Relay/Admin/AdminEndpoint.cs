@@ -43,8 +43,8 @@ public sealed class AdminEndpoint : IDisposable
         settings.Check();
         _settings = settings;
 
-        // An application may have had a question named "log" or "topics" before peers had one, and keeps it.
-        var isLater = queries.ToLookup(query => query is LogQuery or TopicsQuery);
+        // An application may have had a question named "log", "topics" or "subscriptions" before peers had one, and keeps it.
+        var isLater = queries.ToLookup(query => query is LogQuery or TopicsQuery or SubscriptionsQuery);
         _queries = isLater[false].ToDictionary(query => query.Name);
         foreach (var later in isLater[true])
             _queries.TryAdd(later.Name, later);
@@ -113,7 +113,7 @@ public sealed class AdminEndpoint : IDisposable
             if (_gate.Refuse(http) is { } refusal)
                 return AdminAnswer.Of(refusal);
 
-            var method = _queries.GetValueOrDefault(NameIn(http)) is IAdminCommand ? HttpMethods.Post : HttpMethods.Get;
+            var method = IsChange(http) ? HttpMethods.Post : HttpMethods.Get;
             if (!HttpMethods.Equals(http.Request.Method, method))
                 throw new AdminException(StatusCodes.Status405MethodNotAllowed, $"only {method} is answered");
 
@@ -160,9 +160,17 @@ public sealed class AdminEndpoint : IDisposable
         if (!_limits.Allows(query))
             throw new AdminException(StatusCodes.Status429TooManyRequests, $"'{name}' is asked more than {_settings.LookupsPerSecond} times a second");
 
-        var argument = http.GetRouteValue("argument") as string ?? "";
-        return AdminAnswer.Of(await query.AnswerAsync(argument.Trim(), http.RequestAborted).ConfigureAwait(false));
+        var answer = query is SubscriptionsQuery subscriptions && SubscriptionVerb.Find(ArgumentIn(http)) is { } verb
+            ? subscriptions.RunAsync(SubscriptionCommand.Of(verb, key => http.Request.Query[key].ToString()), http.RequestAborted)
+            : query.AnswerAsync(ArgumentIn(http), http.RequestAborted);
+        return AdminAnswer.Of(await answer.ConfigureAwait(false));
     }
+
+    private bool IsChange(HttpContext http) => _queries.GetValueOrDefault(NameIn(http)) switch
+    {
+        SubscriptionsQuery => SubscriptionVerb.Find(ArgumentIn(http)) is { IsChange: true },
+        var query => query is IAdminCommand,
+    };
 
     private async Task<AdminAnswer> MeasureAsync(HttpContext http)
     {
@@ -183,6 +191,8 @@ public sealed class AdminEndpoint : IDisposable
     }
 
     private static string NameIn(HttpContext http) => http.GetRouteValue("query") as string ?? "";
+
+    private static string ArgumentIn(HttpContext http) => (http.GetRouteValue("argument") as string ?? "").Trim();
 
     private static string UsageOf(IInspectionQuery query) => query.Argument is null ? query.Name : $"{query.Name} {query.Argument}";
 

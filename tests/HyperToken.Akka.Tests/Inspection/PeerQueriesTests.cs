@@ -10,8 +10,10 @@ public sealed class PeerQueriesTests : LiveTestKit
     {
         var queries = PeerQueries.Of(await StartPeerAsync(0));
 
-        Assert.Equal(["peer", "table", "links", "roles", "stats", "lookup ID", "log", "topics [TOPIC]"], queries.Select(query => $"{query.Name} {query.Argument}".TrimEnd()));
-        Assert.Equal(["lookup", "topics"], queries.Where(query => query.AsksOthers).Select(query => query.Name));
+        Assert.Equal(
+            ["peer", "table", "links", "roles", "stats", "lookup ID", "log", "topics [TOPIC]", "subscriptions"],
+            queries.Select(query => $"{query.Name} {query.Argument}".TrimEnd()));
+        Assert.Equal(["lookup", "topics", "subscriptions"], queries.Where(query => query.AsksOthers).Select(query => query.Name));
         Assert.All(queries, query => Assert.NotEmpty(query.Does));
     }
 
@@ -21,7 +23,8 @@ public sealed class PeerQueriesTests : LiveTestKit
     [InlineData("links", "id waitingBroadcasts dropped links")]
     [InlineData("roles", "id role score estimatedPeers supernodes primaryLeaves standbyLeaves")]
     [InlineData("stats", "id connections contacts counters links frameErrors frameErrorsByKind uptimeMs memoryMiB gcPauseMs")]
-    [InlineData("log", "id nodeName isNameTaken fileBytes fileFailure subscriptions counters")]
+    [InlineData("log", "id nodeName isNameTaken fileBytes fileFailure subscriptions counters unattended troubles")]
+    [InlineData("subscriptions", "id subscriptions more silentNodes")]
     [InlineData("lookup", "target from found queries rounds failures exhausted ms closest")]
     public async Task An_answer_is_a_record_with_just_these_fields(string name, string fields)
     {
@@ -37,6 +40,7 @@ public sealed class PeerQueriesTests : LiveTestKit
     [Theory]
     [InlineData("peer", "3", "'peer' takes nothing more, and '3' was given")]
     [InlineData("lookup", "", "ID is ''; an id has 64 hexadecimal digits")]
+    [InlineData("subscriptions", "delete", "'delete' is no verb here")]
     [InlineData("lookup", "abc", "ID is 'abc'")]
     public async Task A_question_that_makes_no_sense_is_refused(string name, string argument, string said)
     {

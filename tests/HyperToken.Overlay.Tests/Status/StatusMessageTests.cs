@@ -14,6 +14,10 @@ public sealed class StatusMessageTests
         new("orders", "billing", SubscriptionState.NoSubscriber, Behind: 1, TimeSpan.FromSeconds(2), Unconfirmed: 3, Gaps: 4)
         {
             MayHaveLostCursor = true,
+            Failing = 5,
+            Parked = 6,
+            IsStalled = true,
+            OldestFailure = new Failure(ulong.MaxValue, Attempts: 7, "No customer.", Instant.Zero, TimeSpan.Zero, IsParked: true),
         };
 
     [Fact]
@@ -37,6 +41,8 @@ public sealed class StatusMessageTests
             Hops = 12,
             Subscriptions = [Subscription],
             SubscriptionCount = 13,
+            Unattended = [Subscription with { Name = "audit" }],
+            UnattendedCount = 16,
             Encryption = [new("tls1.3", 14)],
             Topics = [new("prices", 15)],
             Troubles = ["The disk is full."],
@@ -50,6 +56,7 @@ public sealed class StatusMessageTests
         {
             Linked = status.Linked,
             Subscriptions = status.Subscriptions,
+            Unattended = status.Unattended,
             Encryption = status.Encryption,
             Topics = status.Topics,
             Troubles = status.Troubles,
@@ -60,22 +67,26 @@ public sealed class StatusMessageTests
         Assert.Equal(status.Topics, read.Topics);
         Assert.Equal(status.Encryption, read.Encryption);
         Assert.Equal(status.Subscriptions, read.Subscriptions);
+        Assert.Equal(status.Unattended, read.Unattended);
         Assert.Empty(read.Linked);
     }
 
     [Fact]
     public void An_answer_should_be_cut_to_what_others_read()
     {
+        var wordy = Subscription.OldestFailure! with { Cause = new string('c', 1000) };
         var status = new NodeStatus(new string('n', 100), "1", "leaf")
         {
             Linked = [.. Enumerable.Range(0, 100).Select(i => (ulong)i)],
             Subscriptions = [.. Enumerable.Repeat(Subscription with { Name = new string('n', 100) }, 100)],
+            Unattended = [.. Enumerable.Repeat(Subscription with { OldestFailure = wordy }, 100)],
         };
 
         var read = NodeStatus.TryRead(Message(status.ToPayload(question: 1)), out _)!;
 
         Assert.Equal((NodeStatus.MaxNameLength, NodeStatus.MaxLinked), (read.Name.Length, read.Linked.Count));
         Assert.Equal((NodeStatus.MaxNameLength, NodeStatus.MaxSubscriptions), (read.Subscriptions[0].Name.Length, read.Subscriptions.Count));
+        Assert.Equal((200, NodeStatus.MaxSubscriptions), (read.Unattended[0].OldestFailure!.Cause.Length, read.Unattended.Count));
     }
 
     [Property]

@@ -44,18 +44,22 @@ public sealed class AdminServerTests : IAsyncLifetime
     {
         var queries = (await _client.AnswerAsync("/admin")).GetProperty("queries").EnumerateArray().ToArray();
 
-        Assert.Equal(["peer", "table", "links", "roles", "stats", "lookup", "echo", "log", "topics"], queries.Select(query => query.GetProperty("name").GetString()));
+        Assert.Equal(
+            ["peer", "table", "links", "roles", "stats", "lookup", "echo", "log", "topics", "subscriptions"],
+            queries.Select(query => query.GetProperty("name").GetString()));
         Assert.Equal("ID", queries[5].GetProperty("argument").GetString());
         Assert.All(queries, query => Assert.NotEmpty(query.GetProperty("does").GetString()!));
     }
 
-    [Fact]
-    public async Task An_application_keeps_its_own_question_named_log()
+    [Theory]
+    [InlineData("log")]
+    [InlineData("subscriptions")]
+    public async Task An_application_keeps_its_own_question_of_a_name_that_peers_got_later(string name)
     {
-        await using var server = await AdminServer.StartAsync(AdminSettings.Parse("127.0.0.1:0"), _peers[1], TestQuery.Echo("log"));
+        await using var server = await AdminServer.StartAsync(AdminSettings.Parse("127.0.0.1:0"), _peers[1], TestQuery.Echo(name));
         using var client = new AdminClient(server);
 
-        Assert.Equal("mine", (await client.AnswerAsync("/admin/log/mine")).GetProperty("saidBefore").GetString());
+        Assert.Equal("delete", (await client.AnswerAsync($"/admin/{name}/delete")).GetProperty("saidBefore").GetString());
     }
 
     [Fact]

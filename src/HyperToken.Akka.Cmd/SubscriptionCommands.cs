@@ -1,0 +1,36 @@
+using HyperToken.Inspection;
+using HyperToken.UserInput;
+
+namespace HyperToken.Commands;
+
+/// <summary>The verbs of <c>hypertoken subscriptions</c> as commands of the palette.</summary>
+internal static class SubscriptionCommands
+{
+    private static readonly PaletteArgument Name = new("-n", "name", "The name of the subscription or the group, or its key.");
+    private static readonly PaletteArgument Topic = new("-t", "topic", "Only those of this topic or pattern.", IsMandatory: false);
+    private static readonly PaletteArgument Node = new("-o", "node", "Only those of this node.", IsMandatory: false);
+    private static readonly PaletteArgument Id = new("-i", SubscriptionVerb.Id, "The first or the last digits of the message's id.");
+    private static readonly PaletteArgument IdOrAll = Id with { Help = $"{Id.Help} For all parked messages: all." };
+    private static readonly PaletteArgument Since = new("-s", SubscriptionVerb.Since, $"The time: {PastTime.Allowed}.");
+
+    /// <param name="peer">The argument that chooses the peer.</param>
+    public static IEnumerable<PaletteCommand> All(PaletteArgument peer) =>
+        from verb in SubscriptionVerb.All
+        let arguments = (PaletteArgument[])[.. NeededBy(verb), Topic, Node, peer]
+        let name = verb == SubscriptionVerb.List ? SubscriptionsQuery.QueryName : verb.Name
+        select new PaletteCommand(name, verb.Does, arguments, typed => RunAsync(verb, arguments, typed)) { IsChange = verb.IsChange };
+
+    private static PaletteArgument[] NeededBy(SubscriptionVerb verb) => verb.Takes switch
+    {
+        SubscriptionVerb.Id => [Name, verb.IsChange ? IdOrAll : Id],
+        SubscriptionVerb.Since => [Name, Since],
+        _ => verb == SubscriptionVerb.List ? [] : [Name],
+    };
+
+    private static Task<object> RunAsync(SubscriptionVerb verb, PaletteArgument[] arguments, TypedCommand typed)
+    {
+        var command = SubscriptionCommand.Of(
+            verb, name => Array.Find(arguments, each => each.Name == name) is { } argument ? typed.TextAfter(argument.Switch) : "");
+        return new SubscriptionsQuery(typed.Peer).RunAsync(command, CancellationToken.None);
+    }
+}

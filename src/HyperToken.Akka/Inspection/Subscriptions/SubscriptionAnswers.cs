@@ -1,0 +1,101 @@
+using System.Buffers;
+using System.Text.Json.Serialization;
+using System.Text.Unicode;
+using HyperToken.Topics;
+
+namespace HyperToken.Inspection;
+
+/// <summary>The answer to <c>list</c>.</summary>
+/// <param name="Id">The peer that answers.</param>
+/// <param name="Subscriptions">The subscriptions and groups, by topic and name.</param>
+/// <param name="More">The number of rows that are left out.</param>
+/// <param name="SilentNodes">The members of the cluster that have not answered, or run an earlier version.</param>
+internal sealed record SubscriptionsView(
+    string Id, IReadOnlyList<SubscriptionLine> Subscriptions, int More, IReadOnlyList<string> SilentNodes);
+
+/// <summary>Shows a subscription or a group. <see cref="SubscriptionStatus"/> explains the figures.</summary>
+internal sealed record SubscriptionLine(
+    string Key, string Name, string Kind, string? Topic, string? Node, string State, long Behind, double DelayMs, int Failing, int Parked)
+{
+    public static SubscriptionLine Of(SubscriptionStatus status) => new(
+        SubscriptionChoice.KeyOf(status.Id), status.Id.Name, status.Id.IsGroup ? "group" : "named",
+        status.Id.Topic.Length > 0 ? status.Id.Topic : null, SubscriptionChoice.NodeOf(status),
+        !status.HasSubscriber ? "noSubscriber" : status.IsStalled ? "stalled" : "running",
+        status.Behind, Math.Round(status.Delay.TotalMilliseconds), status.Failing, status.Parked);
+}
+
+/// <summary>The answer to <c>failed</c>.</summary>
+internal sealed record FailedView(string Subscription, IReadOnlyList<FailedLine> Messages);
+
+/// <summary>Shows a failed message without its content. <see cref="FailedDelivery"/> explains the fields.</summary>
+internal sealed record FailedLine(string Id, string State, int Attempts, string? PublishedAt, string? Type, string Cause)
+{
+    public static FailedLine Of(FailedDelivery failed) => new(
+        failed.Id, failed.IsParked ? "parked" : "failing", failed.Attempts, failed.PublishedAt is { } time ? Words.Of(time) : null,
+        failed.MessageType, failed.Cause);
+}
+
+/// <summary>The answer to <c>show</c>.</summary>
+internal sealed record FailedMessageView(
+    string Subscription,
+    string Id, string State, int Attempts, string Cause, string? PublishedAt, string? Topic, string? Type, int? Bytes)
+{
+    /// <summary>Says why content is missing, if any is.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Note { get; init; }
+
+    /// <summary>The content, if it is text.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Text { get; init; }
+
+    /// <summary>The content otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public byte[]? Base64 { get; init; }
+
+    public static FailedMessageView Of(string subscription, FailedDelivery failed)
+    {
+        var line = FailedLine.Of(failed);
+        var view = new FailedMessageView(
+            subscription, line.Id, line.State, line.Attempts, line.Cause, line.PublishedAt, failed.Topic, line.Type, Bytes: null);
+        if (failed.PublishedAt is null)
+            return view with { Note = "The content is at hand only while the subscription runs. 'hypertoken log' finds the id in a file." };
+
+        var isCut = failed.Content.Length < failed.ContentLength;
+        var text = TextOf(failed.Content.Span, isCut);
+        return view with
+        {
+            Bytes = failed.ContentLength,
+            Note = isCut ? $"These are the first {failed.Content.Length} bytes. 'hypertoken log' finds the whole message in a file." : null,
+            Text = text,
+            Base64 = text is null ? failed.Content.ToArray() : null,
+        };
+    }
+
+    /// <summary>Returns null unless the bytes are UTF-8. A cut may have split the last character.</summary>
+    private static string? TextOf(ReadOnlySpan<byte> content, bool isCut)
+    {
+        var text = new char[content.Length];
+        var status = Utf8.ToUtf16(content, text, out _, out var length, replaceInvalidSequences: false, isFinalBlock: !isCut);
+        return status is OperationStatus.Done or OperationStatus.NeedMoreData ? new string(text, 0, length) : null;
+    }
+}
+
+/// <summary>The answer to a verb that changes something. It has only the fields of that verb.</summary>
+internal sealed record ChangeView(string Subscription)
+{
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? Retried { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? Skipped { get; init; }
+
+    /// <summary>The whole id, if the verb was about one message.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Id { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? RewoundTo { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? Deleted { get; init; }
+}

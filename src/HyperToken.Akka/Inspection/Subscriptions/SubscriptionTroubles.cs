@@ -1,0 +1,73 @@
+using System.Text.RegularExpressions;
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Topics;
+
+namespace HyperToken.Inspection;
+
+/// <summary>Says which subscriptions need an operator, and what to type.</summary>
+internal static partial class SubscriptionTroubles
+{
+    /// <summary>One or two failures are routine: a database restarts, or a member leaves.</summary>
+    private const int AttemptsOfTrouble = 3;
+
+    /// <summary>A status has room for 8 troubles of 400 characters, and those of the host need some of it.</summary>
+    private const int MaxSentences = 5, MaxNameLength = 40;
+
+    /// <summary>Returns those that have a backlog and nobody to handle it, whether they are open on this node or run nowhere.</summary>
+    public static IEnumerable<SubscriptionReport> Unattended(LogReport log) =>
+        log.Subscriptions.Concat(log.Unattended).Where(IsUnattended);
+
+    /// <summary>Returns a sentence for each trouble, the worst first.</summary>
+    public static IReadOnlyList<string> Of(LogReport log)
+    {
+        var all = log.Subscriptions.Concat(log.Unattended)
+            .OrderByDescending(each => (each.IsStalled, IsUnattended(each), each.Failing > 0));
+        string[] sentences = [.. all.SelectMany(Of)];
+        return sentences.Length <= MaxSentences ? sentences :
+        [
+            .. sentences[..(MaxSentences - 1)],
+            $"Its subscriptions have {sentences.Length - MaxSentences + 1} more troubles. 'hypertoken subscriptions' lists them all.",
+        ];
+    }
+
+    /// <summary>Returns a name for a command that an operator may paste into a shell, or a placeholder if that would not be safe.</summary>
+    public static string ToType(string name) => Typeable().Match(name) is { Success: true } match ? match.Groups[1].Value : "NAME";
+
+    private static bool IsUnattended(SubscriptionReport report) => report is { State: SubscriptionState.NoSubscriber, Behind: > 0 };
+
+    private static IEnumerable<string> Of(SubscriptionReport report)
+    {
+        var subject = $"Subscription '{Cut(report.Name)}'{(report.Topic.Length == 0 ? "" : $" of '{Cut(report.Topic)}'")}";
+        var name = ToType(report.Name);
+        if (IsUnattended(report))
+        {
+            yield return $"{subject} has no subscriber, and is {Count(report.Behind, "broadcast")} behind. " +
+                $"Start one, or forget it with 'hypertoken subscriptions delete {name}'.";
+        }
+        else if (report.OldestFailure is { IsParked: false } failure && (report.IsStalled || failure.Attempts >= AttemptsOfTrouble))
+        {
+            var id = ObjectStamp.Format(failure.Id);
+            yield return $"{subject} {(report.IsStalled ? "is stalled behind" : "keeps failing at")} message {id}, " +
+                $"after {Count(failure.Attempts, "attempt")}. See why with 'hypertoken subscriptions failed {name}'. " +
+                $"Mend the handler, or drop the message with 'hypertoken subscriptions skip {name} {id}'.";
+        }
+
+        if (report.Parked > 0)
+        {
+            var state = report is { IsStalled: true, Failing: 0 } ? "is stalled, because it is full with" : "has";
+            yield return $"{subject} {state} {Count(report.Parked, "parked message")}. See why with " +
+                $"'hypertoken subscriptions failed {name}'. " +
+                $"Then run 'hypertoken subscriptions retry {name} all', or 'skip' to drop them.";
+        }
+    }
+
+    private static string Count(long number, string thing) => $"{number} {thing}{(number == 1 ? "" : "s")}";
+
+    private static string Cut(string name) => name.Length <= MaxNameLength
+        ? name
+        : $"{name[..(MaxNameLength - (char.IsLowSurrogate(name[MaxNameLength]) ? 1 : 0))]}…";
+
+    /// <summary>Matches a name that needs no quotes, and the remark that a report adds for a group or another node.</summary>
+    [GeneratedRegex(@"^([A-Za-z0-9_][A-Za-z0-9_.:/-]{0,39})(?: \((?:group|of .*)\))?\z")]
+    private static partial Regex Typeable();
+}

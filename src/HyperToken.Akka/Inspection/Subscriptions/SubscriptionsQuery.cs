@@ -1,0 +1,100 @@
+using HyperToken.Topics;
+using HyperToken.UserInput;
+
+namespace HyperToken.Inspection;
+
+/// <summary>
+/// Carries out operators' verbs. As a query it only lists, because applications may offer their queries to anybody. The admin endpoint and
+/// pbm call <see cref="RunAsync"/> once they have checked the permission for a change.
+/// </summary>
+internal sealed class SubscriptionsQuery(HyperTokenPeer peer) : IInspectionQuery
+{
+    public const string QueryName = "subscriptions";
+
+    private const int MaxRows = 1000;
+
+    private readonly SubscriptionAdmin _admin = new(peer, reader: null);
+
+    public string Name => QueryName;
+
+    public string Does => "the named subscriptions and groups of all nodes";
+
+    public bool AsksOthers => true;
+
+    public Task<object> AnswerAsync(string argument, CancellationToken stop) => argument.Length == 0
+        ? RunAsync(SubscriptionCommand.Of(SubscriptionVerb.List, static _ => ""), stop)
+        : throw new InspectionException($"'{argument}' is no verb here; 'hypertoken {Name}' has {SubscriptionVerb.Names}.");
+
+    /// <returns>A record for System.Text.Json.</returns>
+    /// <exception cref="InspectionException">The arguments make no sense, or the command was refused.</exception>
+    public async Task<object> RunAsync(SubscriptionCommand command, CancellationToken stop)
+    {
+        var now = peer.Extension.Clock.Calendar.GetUtcNow();
+        if (command.FindMistake(now) is { } mistake)
+            throw new InspectionException(mistake);
+
+        try
+        {
+            var (all, unheard) = await _admin.SurveyAsync().ConfigureAwait(false);
+            if (command.Verb != SubscriptionVerb.List)
+                return await RunOnAsync(SubscriptionChoice.Choose(all, unheard, command), command, now, stop).ConfigureAwait(false);
+
+            var listed = SubscriptionChoice.Narrow(all, command);
+            return new SubscriptionsView(
+                peer.Id.ToString(), [.. listed.Take(MaxRows).Select(SubscriptionLine.Of)], Math.Max(0, listed.Length - MaxRows), unheard);
+        }
+        catch (InvalidOperationException refused) when (refused.GetType() == typeof(InvalidOperationException))
+        {
+            throw new InspectionException(refused.Message);
+        }
+    }
+
+    private async Task<object> RunOnAsync(
+        SubscriptionId subscription, SubscriptionCommand command, DateTimeOffset now, CancellationToken stop)
+    {
+        var (verb, name) = (command.Verb, SubscriptionChoice.Describe(subscription));
+        stop.ThrowIfCancellationRequested();
+        if (verb == SubscriptionVerb.Failed)
+            return new FailedView(name, [.. (await _admin.FailedAsync(subscription).ConfigureAwait(false)).Select(FailedLine.Of)]);
+        if (verb == SubscriptionVerb.Show)
+            return FailedMessageView.Of(name, await FindAsync(subscription, command.Value).ConfigureAwait(false));
+        if (verb == SubscriptionVerb.Retry || verb == SubscriptionVerb.Skip)
+        {
+            var (count, id) = await SteerAsync(subscription, command, stop).ConfigureAwait(false);
+            return verb == SubscriptionVerb.Retry
+                ? new ChangeView(name) { Retried = count, Id = id }
+                : new ChangeView(name) { Skipped = count, Id = id };
+        }
+
+        if (verb == SubscriptionVerb.Rewind)
+        {
+            var time = PastTime.TryParse(command.Value, now)!.Value;
+            await _admin.RewindAsync(subscription, time).ConfigureAwait(false);
+            return new ChangeView(name) { RewoundTo = Words.Of(time) };
+        }
+
+        await _admin.DeleteAsync(subscription).ConfigureAwait(false);
+        return new ChangeView(name) { Deleted = true };
+    }
+
+    private async Task<(int Count, string? Id)> SteerAsync(SubscriptionId subscription, SubscriptionCommand command, CancellationToken stop)
+    {
+        var isRetry = command.Verb == SubscriptionVerb.Retry;
+        if (command.IsForAll)
+        {
+            var steering = isRetry ? _admin.RetryParkedAsync(subscription) : _admin.SkipParkedAsync(subscription);
+            return (await steering.ConfigureAwait(false), null);
+        }
+
+        // A whole id can also skip a message whose handler hangs, and which has not failed yet.
+        var id = !isRetry && command.Value.Length == SubscriptionCommand.IdLength
+            ? command.Value.ToLowerInvariant()
+            : (await FindAsync(subscription, command.Value).ConfigureAwait(false)).Id;
+        stop.ThrowIfCancellationRequested();
+        await (isRetry ? _admin.RetryAsync(subscription, id) : _admin.SkipAsync(subscription, id)).ConfigureAwait(false);
+        return (1, id);
+    }
+
+    private async Task<FailedDelivery> FindAsync(SubscriptionId subscription, string digits) =>
+        SubscriptionChoice.Choose(await _admin.FailedAsync(subscription).ConfigureAwait(false), subscription, digits);
+}

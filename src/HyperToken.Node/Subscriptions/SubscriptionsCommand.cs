@@ -1,0 +1,86 @@
+using System.CommandLine;
+using System.CommandLine.Help;
+using HyperToken.Inspection;
+using HyperToken.Node.CommandLine;
+using HyperToken.Node.Inspect;
+using HyperToken.Node.Reporting;
+
+namespace HyperToken.Node.Subscriptions;
+
+/// <summary>The verb <c>subscriptions</c>: lists and steers named subscriptions and groups through an admin endpoint.</summary>
+internal sealed class SubscriptionsCommand
+{
+    private readonly Argument<string[]> _words = new("URL VERB NAME ID|TIME")
+    {
+        Description = $"The address of --admin if it is not {InspectSettings.DefaultUrl}, then a verb and its arguments",
+        Arity = ArgumentArity.ZeroOrMore,
+    };
+
+    private readonly Option<string?> _topic = new("--topic") { Description = "Only those of this topic or pattern", HelpName = "TOPIC" };
+    private readonly Option<string?> _node = new("--node") { Description = "Only those of this node", HelpName = "NODE" };
+    private readonly AskOptions _ask = new();
+
+    private SubscriptionsCommand()
+    {
+    }
+
+    public static Command Create()
+    {
+        var verb = new SubscriptionsCommand();
+        var command = new Command(
+            SubscriptionsQuery.QueryName,
+            "Lists named subscriptions and groups, and their failed messages. Retries, skips, rewinds and deletes.")
+        {
+            verb._words, verb._topic, verb._node,
+        };
+        verb._ask.AddTo(command);
+        command.SetAction(verb.RunAsync);
+        command.Options.Add(new HelpOption { Action = new VerbHelp(SubscriptionsHelp.Text) });
+        return command;
+    }
+
+    private static UsageException Wrong(string mistake) =>
+        new($"{Printable.Of(mistake)} See 'hypertoken {SubscriptionsQuery.QueryName} --help'.");
+
+    private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellation)
+    {
+        var settings = Read(parsed);
+        using var signals = StopSignals.OrClosedOutput(cancellation);
+        var run = new InspectRun(settings, parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error);
+        return await run.RunAsync(signals.Token);
+    }
+
+    private InspectSettings Read(ParseResult parsed)
+    {
+        // A mistyped verb must not count as a host, which would be sent the token.
+        var words = parsed.GetValue(_words) ?? [];
+        var hasUrl = words is [var first, ..] && first.Contains(':', StringComparison.Ordinal);
+        var command = ReadCommand(words[(hasUrl ? 1 : 0)..], parsed);
+        var settings = _ask.Read(parsed, hasUrl ? words[0] : InspectSettings.DefaultUrl);
+        if (command.Verb.IsChange && settings.Every is not null)
+            throw Wrong($"--watch would repeat '{command.Verb.Name}'; it goes with list, failed and show.");
+
+        return settings with
+        {
+            Query = SubscriptionsQuery.QueryName,
+            Argument = command.Verb.Name,
+            Parameters = [.. command.Parameters],
+            IsCommand = command.Verb.IsChange,
+            Ability = "steer subscriptions",
+        };
+    }
+
+    private SubscriptionCommand ReadCommand(string[] words, ParseResult parsed)
+    {
+        var verb = words.Length == 0 ? SubscriptionVerb.List : SubscriptionVerb.Find(words[0])
+            ?? throw Wrong($"'{words[0]}' is neither HOST:PORT nor a verb; the verbs are {SubscriptionVerb.Names}.");
+        var count = verb == SubscriptionVerb.List ? 1 : verb.Takes is null ? 2 : 3;
+        if (words.Length > count)
+            throw Wrong($"'{words[count]}' is not an option or argument of '{verb.Name}'.");
+
+        var command = new SubscriptionCommand(
+            verb, words.ElementAtOrDefault(1) ?? "", words.ElementAtOrDefault(2) ?? "",
+            parsed.GetValue(_topic) ?? "", parsed.GetValue(_node) ?? "");
+        return command.FindMistake(DateTimeOffset.UtcNow) is { } mistake ? throw Wrong(mistake) : command;
+    }
+}
