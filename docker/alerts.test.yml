@@ -117,6 +117,66 @@ tests:
               summary: "Subscription billing on a is 2m 0s behind"
               description: "'hypertoken inspect log' shows its state. It may have no subscriber, or one that is slow or does not confirm."
 
+  - name: handlers that fail, are missing or are slow, beside one that recovers
+    interval: 15s
+    input_series:
+      - { series: 'hypertoken_subscription_stalled{instance="a", hypertoken_subscription="billing"}', values: "1x12" }
+      - { series: 'hypertoken_subscription_stalled{instance="a", hypertoken_subscription="mail"}', values: "0 1 0x10" }
+      - series: 'hypertoken_subscription_oldest_failure{instance="a", hypertoken_subscription="billing", messaging_message_id="ab"}'
+        values: "1+1x12"
+      - series: 'hypertoken_subscription_oldest_failure{instance="a", hypertoken_subscription="mail", messaging_message_id="cd"}'
+        values: "2x12"
+      - { series: 'hypertoken_subscription_parked{instance="a", hypertoken_subscription="billing"}', values: "2x12" }
+      - { series: 'hypertoken_subscription_parked{instance="a", hypertoken_subscription="mail"}', values: "0x12" }
+      - { series: 'hypertoken_subscription_unattended{instance="a", hypertoken_subscription="billing"}', values: "40x12" }
+      - { series: 'hypertoken_subscription_unattended{instance="a", hypertoken_subscription="mail"}', values: "_x6 5 5 5 stale" }
+      - { series: 'hypertoken_topic_mailbox{instance="a", hypertoken_topic="prices"}', values: "900x12" }
+      - { series: 'hypertoken_topic_reader_dropped_total{instance="a"}', values: "0+10x12" }
+      - { series: 'hypertoken_topic_reader_dropped_total{instance="b"}', values: "7x12" }
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: HyperTokenSubscriptionStalled
+        exp_alerts:
+          - exp_labels: { instance: a, hypertoken_subscription: billing }
+            exp_annotations:
+              summary: "Subscription billing on a is stalled behind failed messages"
+              description: "'hypertoken subscriptions failed NAME' shows them with their causes. Mend the handler, or retry or skip them."
+      - eval_time: 2m
+        alertname: HyperTokenMessageKeepsFailing
+        exp_alerts:
+          - exp_labels: { instance: a, hypertoken_subscription: billing, messaging_message_id: ab }
+            exp_annotations:
+              summary: "Message ab of billing has failed 9 times"
+              description: "'hypertoken subscriptions show NAME ID' shows it with its cause. Mend the handler, or skip the message."
+      - eval_time: 2m
+        alertname: HyperTokenMessagesParked
+        exp_alerts:
+          - exp_labels: { instance: a, hypertoken_subscription: billing }
+            exp_annotations:
+              summary: "Subscription billing has 2 parked messages"
+              description: "'hypertoken subscriptions failed NAME' shows them. Retry or skip them before the log forgets them."
+      - eval_time: 2m
+        alertname: HyperTokenSubscriptionUnattended
+        exp_alerts:
+          - exp_labels: { instance: a, hypertoken_subscription: billing }
+            exp_annotations:
+              summary: "Subscription billing has no subscriber, and is 40 broadcasts behind"
+              description: "Start a subscriber before the log forgets them, or run 'hypertoken subscriptions delete NAME'."
+      - eval_time: 2m
+        alertname: HyperTokenSubscriberTooSlow
+        exp_alerts:
+          - exp_labels: { instance: a, hypertoken_topic: prices }
+            exp_annotations:
+              summary: "An actor on a has 900 objects of prices in its mailbox"
+              description: "The log names the actor. Speed it up, or use a named subscription or ReadAsync, which are bounded."
+      - eval_time: 2m
+        alertname: HyperTokenReaderDrops
+        exp_alerts:
+          - exp_labels: { instance: a }
+            exp_annotations:
+              summary: "A reader on a drops objects"
+              description: "The log names the topic. Speed the reader up, or give it a Name, so that the objects wait in the log."
+
   - name: a gap before the first scrape, and a full disk
     interval: 1m
     input_series:

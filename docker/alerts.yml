@@ -98,6 +98,47 @@ groups:
           summary: "Subscription {{ $labels.hypertoken_subscription }} on {{ $labels.instance }} has missed messages"
           description: "The log says which messages are lost. Give some peers a log file, or raise its limits."
 
+      - alert: HyperTokenSubscriptionStalled
+        expr: hypertoken_subscription_stalled > 0
+        for: 30s
+        annotations:
+          summary: "Subscription {{ $labels.hypertoken_subscription }} on {{ $labels.instance }} is stalled behind failed messages"
+          description: "'hypertoken subscriptions failed NAME' shows them with their causes. Mend the handler, or retry or skip them."
+
+      - alert: HyperTokenMessageKeepsFailing
+        expr: hypertoken_subscription_oldest_failure >= 3
+        for: 1m
+        annotations:
+          summary: "Message {{ $labels.messaging_message_id }} of {{ $labels.hypertoken_subscription }} has failed {{ $value }} times"
+          description: "'hypertoken subscriptions show NAME ID' shows it with its cause. Mend the handler, or skip the message."
+
+      - alert: HyperTokenMessagesParked
+        expr: hypertoken_subscription_parked > 0
+        annotations:
+          summary: "Subscription {{ $labels.hypertoken_subscription }} has {{ $value }} parked messages"
+          description: "'hypertoken subscriptions failed NAME' shows them. Retry or skip them before the log forgets them."
+
+      # A restart takes less than this. Without a log file, messages are kept for two minutes.
+      - alert: HyperTokenSubscriptionUnattended
+        expr: hypertoken_subscription_unattended > 0
+        for: 1m
+        annotations:
+          summary: "Subscription {{ $labels.hypertoken_subscription }} has no subscriber, and is {{ $value }} broadcasts behind"
+          description: "Start a subscriber before the log forgets them, or run 'hypertoken subscriptions delete NAME'."
+
+      - alert: HyperTokenSubscriberTooSlow
+        expr: hypertoken_topic_mailbox > 0
+        for: 1m
+        annotations:
+          summary: "An actor on {{ $labels.instance }} has {{ $value }} objects of {{ $labels.hypertoken_topic }} in its mailbox"
+          description: "The log names the actor. Speed it up, or use a named subscription or ReadAsync, which are bounded."
+
+      - alert: HyperTokenReaderDrops
+        expr: increase(hypertoken_topic_reader_dropped_total[5m]) > 0
+        annotations:
+          summary: "A reader on {{ $labels.instance }} drops objects"
+          description: "The log names the topic. Speed the reader up, or give it a Name, so that the objects wait in the log."
+
       - alert: HyperTokenLogFileFails
         expr: increase(hypertoken_log_file_failures_total[5m]) > 0
         annotations:

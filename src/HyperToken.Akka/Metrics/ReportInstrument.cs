@@ -3,6 +3,7 @@ using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Supernode;
+using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
 
@@ -61,6 +62,21 @@ internal sealed record ReportInstrument(InstrumentKind Kind, string Name, string
             report => Subscriptions(report, each => each.Delay.TotalSeconds)),
         new(InstrumentKind.Counter, "hypertoken.subscription.gaps", "{gap}", "Times a named subscription has missed messages.",
             report => Subscriptions(report, each => each.Gaps)),
+        new(InstrumentKind.Counter, "hypertoken.subscription.failures", "{attempt}", "Attempts to handle a message that have failed.",
+            report => Subscriptions(report, each => each.Failures)),
+        new(InstrumentKind.UpDownCounter, "hypertoken.subscription.failing", "{message}", "Messages that have failed and will come again.",
+            report => Subscriptions(report, each => each.Failing)),
+        new(InstrumentKind.UpDownCounter, "hypertoken.subscription.parked", "{message}", "Messages that wait to be retried or skipped.",
+            report => report.Log.Subscriptions.Concat(report.Log.Unattended).Select(each => new Reading(each.Parked, TagsOf(each)))),
+        new(InstrumentKind.UpDownCounter, "hypertoken.subscription.stalled", "{subscription}",
+            "1 while failed or parked messages hold up the others, and 0 otherwise.",
+            report => Subscriptions(report, each => each.IsStalled ? 1 : 0)),
+        new(InstrumentKind.Gauge, "hypertoken.subscription.oldest_failure", "{attempt}",
+            "The failed attempts of the oldest message that will come again, with its id; nothing without one.",
+            report => report.Log.Subscriptions.SelectMany(OldestFailureOf)),
+        new(InstrumentKind.UpDownCounter, "hypertoken.subscription.unattended", "{message}",
+            "The backlog of a subscription without a subscriber, or of a group without a member; nothing for the others.",
+            report => SubscriptionTroubles.Unattended(report.Log).Select(each => new Reading(each.Behind, TagsOf(each)))),
         new(InstrumentKind.UpDownCounter, "hypertoken.log.file.size", "By", "The content of the log file; nothing without one.",
             report => report.Log.FileBytes is { } bytes ? [bytes] : []),
         new(InstrumentKind.Counter, "hypertoken.log.file.failures", "{failure}", "Reads and writes of the log file that have failed.",
@@ -79,12 +95,25 @@ internal sealed record ReportInstrument(InstrumentKind Kind, string Name, string
             report => [report.Topics.Counters.Broadcast]),
         new(InstrumentKind.Counter, "hypertoken.topic.dropped", "{item}", "Objects, subscriptions and nodes that were malformed, or had no room or no receiver any more.",
             report => [report.Topics.Counters.Dropped]),
+        new(InstrumentKind.UpDownCounter, "hypertoken.topic.mailbox", "{message}",
+            "The longest mailbox of the plain subscribers that cannot keep up with a topic; nothing while all do.",
+            report => report.Topics.LongMailboxes.Select(each => new Reading(each.Value, "hypertoken.topic", each.Key))),
+        new(InstrumentKind.Counter, "hypertoken.topic.reader.dropped", "{message}",
+            "Objects that readers without a name or a group have dropped, because they were too slow or failed.",
+            report => [report.Topics.DroppedByReaders]),
         new(InstrumentKind.Counter, "hypertoken.group.repeated", "{message}", "Messages that this node has handed to members of groups as possible repetitions.",
             report => [report.Topics.Counters.Repeated]),
     ];
 
     private static IEnumerable<Reading> Subscriptions(PeerReport report, Func<SubscriptionReport, double> read) =>
-        report.Log.Subscriptions.Select(each => new Reading(read(each), [new("hypertoken.subscription", each.Name), new("hypertoken.topic", each.Topic)]));
+        report.Log.Subscriptions.Select(each => new Reading(read(each), TagsOf(each)));
+
+    private static KeyValuePair<string, object?>[] TagsOf(SubscriptionReport subscription) =>
+        [new("hypertoken.subscription", subscription.Name), new("hypertoken.topic", subscription.Topic)];
+
+    private static Reading[] OldestFailureOf(SubscriptionReport subscription) => subscription.OldestFailure is { IsParked: false } failure
+        ? [new Reading(failure.Attempts, [.. TagsOf(subscription), new("messaging.message.id", ObjectStamp.Format(failure.Id))])]
+        : [];
 
     private static Reading[] Directions(long received, long sent) =>
         [new(received, "network.io.direction", "receive"), new(sent, "network.io.direction", "transmit")];

@@ -1,4 +1,5 @@
 using HyperToken.Metrics;
+using HyperToken.Overlay.Log;
 using HyperToken.Topics;
 
 namespace HyperToken.Tests.Metrics;
@@ -28,5 +29,42 @@ public sealed class SubscriptionMetricsTests : LiveTestKit
             return observer.Observe()
                 .SingleOrDefault(each => each.Name == $"hypertoken.subscription.{name}" && each.Tags == "hypertoken.subscription=billing,hypertoken.topic=orders")?.Value;
         }
+    }
+
+    [Fact]
+    public async Task Failures_backlogs_and_slow_subscribers_should_each_have_one_series()
+    {
+        var report = await (await StartNetworkAsync(1))[0].InspectAsync();
+        var failure = new Failure(0xAB, Attempts: 4, "No customer.", default, default, IsParked: false);
+        var billing = new SubscriptionReport("orders", "billing", SubscriptionState.Running, Behind: 9, default, Unconfirmed: 0, Gaps: 0)
+        {
+            Failures = 5,
+            Failing = 2,
+            Parked = 3,
+            IsStalled = true,
+            OldestFailure = failure,
+        };
+        var audit = billing with { Name = "audit", State = SubscriptionState.NoSubscriber, Parked = 6 };
+        report = report with
+        {
+            Log = report.Log with { Subscriptions = [billing], Unattended = [audit] },
+            Topics = report.Topics with { LongMailboxes = [new("prices", 700)], DroppedByReaders = 8 },
+        };
+
+        Assert.Equal("5 billing orders", Read("subscription.failures"));
+        Assert.Equal("2 billing orders", Read("subscription.failing"));
+        Assert.Equal("3 billing orders, 6 audit orders", Read("subscription.parked"));
+        Assert.Equal("1 billing orders", Read("subscription.stalled"));
+        Assert.Equal("4 billing orders 00000000000000ab", Read("subscription.oldest_failure"));
+        Assert.Equal("9 audit orders", Read("subscription.unattended"));
+        Assert.Equal("700 prices", Read("topic.mailbox"));
+        Assert.Equal("8", Read("topic.reader.dropped"));
+
+        var parked = billing with { OldestFailure = failure with { IsParked = true } };
+        report = report with { Log = report.Log with { Subscriptions = [parked] } };
+        Assert.Equal("", Read("subscription.oldest_failure"));
+
+        string Read(string name) => string.Join(", ", ReportInstrument.All.Single(each => each.Name == $"hypertoken.{name}").Read(report)
+            .Select(reading => string.Join(' ', (reading.Tags ?? []).Select(tag => tag.Value).Prepend(reading.Value))));
     }
 }

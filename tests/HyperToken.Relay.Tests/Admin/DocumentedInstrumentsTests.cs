@@ -33,7 +33,7 @@ public sealed class DocumentedInstrumentsTests
             .. ReportInstrument.All.Select(NameOf),
             .. HostInstrument.All.Select(NameOf),
             .. RelayInstrument.All.Select(NameOf),
-            "hypertoken_peer_id", "hypertoken_neighbour_id",
+            "hypertoken_peer_id", "hypertoken_neighbour_id", "hypertoken_subscription", "hypertoken_topic",
         ];
         var used = Regex.Matches(File.ReadAllText(Find(path)), @"(?<!\$labels\.)hypertoken_[a-z_]+").Select(match => match.Value).Distinct().ToArray();
 
