@@ -193,7 +193,8 @@ internal sealed class LogComponent : INodeComponent
 
     public LogReport Report() => new(
         _heads.HasTwin, _file?.Bytes, _file?.Failure?.Message, _context.Counters with { },
-        [.. _subscriptions.All.Select(each => each.Report()).OrderByDescending(each => (each.Delay, each.Gaps))])
+        [.. _subscriptions.All.Where(each => !each.Key.IsTransient).Select(each => each.Report())
+            .OrderByDescending(each => (each.Delay, each.Gaps))])
     {
         // The watch may not have noticed yet that one of them runs here again.
         Unattended = [.. _idle.Reports.ExceptBy(_subscriptions.All.Select(each => (each.Key.ShownTopic, each.Key.ShownName)),

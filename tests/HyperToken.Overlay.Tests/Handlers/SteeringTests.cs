@@ -120,6 +120,18 @@ public sealed class SteeringTests : HandlerTest
     }
 
     [Fact]
+    public void A_parked_message_should_be_reported_while_its_group_has_no_member()
+    {
+        var (other, node) = (Member(), Member());
+        Handle(node, isGroup: true, FailingAt(HandlerEnd.Parks, 1));
+        PublishObjects(other, 2);
+        Run(1);
+        Stop(node);
+        Run(30);
+        Assert.Equal(1, Assert.Single(ReportOf(other).Unattended).Parked);
+    }
+
+    [Fact]
     public void A_peer_outside_the_cluster_should_neither_see_nor_skip_the_messages_of_a_member()
     {
         var (node, stranger) = (Member(), FreePeer());

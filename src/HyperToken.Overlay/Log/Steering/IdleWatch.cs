@@ -26,6 +26,9 @@ internal sealed class IdleWatch(LogContext context, SubscriptionSurvey survey, L
         }
     }
 
+    public static bool IsUnattended(SubscriptionInfo info) =>
+        info is { RunsHere: false, SeemsToRun: false, IsDeleted: false } and ({ Behind: > 0 } or { Failing: > 0 } or { Parked: > 0 });
+
     public void Advance()
     {
         if (context.Now < _lookAt || !partners.IsSurveyed)
@@ -42,7 +45,7 @@ internal sealed class IdleWatch(LogContext context, SubscriptionSurvey survey, L
     private void OnSurveyed(SurveyResult result) => Reports =
     [
         .. result.Subscriptions.Select(each => each.Info)
-            .Where(info => info is { RunsHere: false, SeemsToRun: false, Behind: > 0 } && (IsFirst || !info.Name.IsGroup))
+            .Where(info => IsUnattended(info) && (IsFirst || !info.Name.IsGroup))
             .OrderBy(info => info.DelayMillis).Take(MaxReported).Select(Describe),
     ];
 

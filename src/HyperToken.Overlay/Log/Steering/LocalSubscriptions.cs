@@ -10,8 +10,8 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
     /// <summary>Of a longer object, operators get only the beginning.</summary>
     private const int MaxShownBytes = 16 << 10;
 
-    /// <summary>Whether a cursor is behind, and may have no subscriber.</summary>
-    public bool HasIdleCursor => Idle().Any(each => each is { IsDeleted: false, SeemsToRun: false, Behind: > 0 });
+    /// <summary>Whether a cursor is behind or has parked messages, and may have no subscriber.</summary>
+    public bool HasIdleCursor => Idle().Any(IdleWatch.IsUnattended);
 
     /// <param name="request">The request.</param>
     /// <param name="mayKnow">Whether the node that asks may know of a subscription.</param>

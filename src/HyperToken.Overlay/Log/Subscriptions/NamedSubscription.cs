@@ -136,7 +136,7 @@ internal sealed class NamedSubscription
             Key.ShownTopic, Key.ShownName, state, (long)behind + _window.FailingCount, _context.Now - oldest, _window.Open.Count,
                 _subscriber.GapCount)
         {
-            MayHaveLostCursor = _running?.Lineage.MayHaveLostEarlier == true && !Key.IsTransient,
+            MayHaveLostCursor = _running?.Lineage.MayHaveLostEarlier == true,
             Failing = _window.FailingCount,
             Parked = _window.Parked.Count,
             Failures = _subscriber.FailureCount,
