@@ -10,12 +10,12 @@ internal static class NamedJobs
     /// <summary>Makes the job of a message. If the subscriber cannot read that, it gets a notice with the same id instead.</summary>
     public static Job Of(MessageDelivered delivered, HostRef content, object? key, Instant now) =>
         new(new HostRef(delivered.Delivery), content)
-    {
-        Key = key,
-        IsMarked = delivered.MayBeRepeated,
-        Failures = delivered.Failures,
-        NotBefore = delivered.Pause > TimeSpan.Zero ? now + delivered.Pause : Instant.Zero,
-    };
+        {
+            Key = key,
+            IsMarked = delivered.MayBeRepeated,
+            Failures = delivered.Failures,
+            NotBefore = delivered.Pause > TimeSpan.Zero ? now + delivered.Pause : Instant.Zero,
+        };
 
     /// <summary>Names the notice of a gap. Two gaps may be equal, so the box tells them apart.</summary>
     public static HostRef IdOf(LogGap gap) => new(new StrongBox<LogGap>(gap));

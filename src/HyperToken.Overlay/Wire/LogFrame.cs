@@ -55,8 +55,11 @@ internal sealed record LogFrame(LogMessage Message) : Frame
         { Kept.Cursor: { } cursor } => IsValid(cursor),
         { CheckDisk: { } check } => check.Numbers.Count is > 0 and <= MaxItems && IsPlace(check.Stream, check.Numbers.Max()),
         { Subscriptions: { } list } => list.Subscriptions.All(each => IsValid(each.Name)
-            && each is { Cursor: { Created: >= 0, Version: <= long.MaxValue },
-                DelayMillis: >= 0 and < long.MaxValue / TimeSpan.TicksPerMillisecond }),
+            && each is
+            {
+                Cursor: { Created: >= 0, Version: <= long.MaxValue },
+                DelayMillis: >= 0 and < long.MaxValue / TimeSpan.TicksPerMillisecond
+            }),
         { Steer: { } steer } => IsValid(steer.Name),
         _ => true,
     };
