@@ -44,17 +44,20 @@ internal sealed class HandlerRunner<T>(
 
             MessageTraces.EndProcess(span, message, failure: null);
         }
+        catch (OperationCanceledException cancelled) when (receipt.IsCancelled)
+        {
+            // The worker ends this attempt itself, with the cause.
+            _log.Warning(
+                "The handler of {Subscription} has given up message {Id} in attempt {Attempt}, because that was overdue or withdrawn",
+                subscriber.Key, message.Id, message.Attempt);
+            MessageTraces.EndProcess(span, message, cancelled);
+        }
         catch (Exception failure)
         {
-            // The worker knows why it has cancelled an attempt.
-            if (failure is not OperationCanceledException || !receipt.IsCancelled)
-            {
-                _log.Error(
-                    failure, "The handler of {Subscription} has failed on message {Id} in attempt {Attempt}",
-                    subscriber.Key, message.Id, message.Attempt);
-                receipt.Fail($"{failure.GetType().Name}: {failure.Message}", pause: null);
-            }
-
+            _log.Error(
+                failure, "The handler of {Subscription} has failed on message {Id} in attempt {Attempt}",
+                subscriber.Key, message.Id, message.Attempt);
+            receipt.Fail($"{failure.GetType().Name}: {failure.Message}", pause: null);
             MessageTraces.EndProcess(span, message, failure);
         }
     }

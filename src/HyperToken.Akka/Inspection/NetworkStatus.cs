@@ -198,7 +198,8 @@ public sealed class NetworkStatus
                 .ConfigureAwait(false)
             : [];
         var topics = listeners.Where(each => each.Registration.Kind != RegistrationKind.Actor)
-            .AggregateBy(each => each.Registration.Name, 0, (sum, each) => sum + each.Count).OrderByDescending(topic => topic.Value).ToArray();
+            .AggregateBy(each => LoggedTopic.Show(each.Registration.Name), 0, (sum, each) => sum + each.Count)
+            .OrderByDescending(topic => topic.Value).ToArray();
         var counters = report.Counters;
         return new NodeStatus(Name, Version, report.Role is { } role ? Words.Of(role.Snapshot.Role) : Words.Of(report.Self.Mode))
         {

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Threading.Channels;
 using Akka.Streams;
 using Akka.Streams.Dsl;
+using HyperToken.Inspection;
 using HyperToken.Metrics;
 using HyperToken.Overlay.Topics;
 using HyperToken.Topics;
@@ -169,6 +170,7 @@ public sealed class ReadingTests : HandlerTestKit
         await PublishAsync(topics, 0, 1);
         Assert.Equal([1, 2], (await TakeAsync(got, 2)).Select(each => each.Attempt));
         await WarnedAsync("not confirmed within 0.05 s");
+        await WarnedAsync("has given up message");
     }
 
     [Fact]
@@ -284,6 +286,15 @@ public sealed class ReadingTests : HandlerTestKit
         var topics = (await StartTopicsAsync(1))[0];
         await CollectAsync<Order>(topics, Orders, new() { Group = Billing });
         await Assert.ThrowsAsync<InvalidOperationException>(() => CollectAsync<int>(topics, Orders, new() { Group = Billing }));
+    }
+
+    [Fact]
+    public async Task The_status_should_show_the_pattern_of_a_group_as_it_was_written()
+    {
+        var topics = (await StartTopicsAsync(1))[0];
+        await CollectAsync<int>(topics, "orders.>", new() { Group = Billing });
+        var status = await (await NetworkStatus.StartAsync(topics.Peer)).AskAsync();
+        Assert.Equal(["orders.>"], status.Nodes[0].Topics!.Keys);
     }
 
     [Fact]

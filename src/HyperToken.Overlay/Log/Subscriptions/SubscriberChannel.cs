@@ -237,6 +237,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
 
         Tell(new GapFound(gap));
         context.Warn($"unreadable {key}",
-            $"No member of {key} can read message {delivery.Stamp}. It is a gap, and the next dispatcher tries again.");
+            $"No member of {key} can read message {delivery.Stamp}. It is a gap, and the next dispatcher tries again. " +
+            "This is logged once a minute: 'hypertoken status' counts all gaps.");
     }
 }
