@@ -1,6 +1,6 @@
 namespace HyperToken.Node.Subscriptions;
 
-/// <summary>What the help of <c>subscriptions</c> says below its options.</summary>
+/// <summary>The text below the options in the help of <c>subscriptions</c>.</summary>
 internal static class SubscriptionsHelp
 {
     public const string Text = """

@@ -4,7 +4,7 @@ namespace HyperToken.Overlay.Handlers;
 
 /// <summary>A message in a <see cref="Worker"/>, over all its attempts there.</summary>
 /// <param name="id">The name that its subscription or its group knows it by.</param>
-/// <param name="content">What the subscriber gets.</param>
+/// <param name="content">The object or the gap for the subscriber.</param>
 internal sealed class Job(HostRef id, HostRef content) : QueuedJob
 {
     public HostRef Id => id;
@@ -69,6 +69,6 @@ internal sealed class Attempt(Job job, Instant at)
     /// <summary>Whether the subscriber was asked to give it up, because it was overdue or withdrawn.</summary>
     public bool IsCancelled { get; set; }
 
-    /// <summary>Whatever the host keeps for it.</summary>
+    /// <summary>The host's own object for this attempt, which it needs to cancel it.</summary>
     public HostRef Delivered { get; set; }
 }

@@ -1,6 +1,6 @@
 namespace HyperToken.Overlay.Handlers;
 
-/// <summary>What has become of a message that a subscriber was offered.</summary>
+/// <summary>A subscriber reports this to its subscription or group for each message that it was offered.</summary>
 internal readonly record struct Outcome(OutcomeKind Kind)
 {
     public const int MaxCauseLength = 200;

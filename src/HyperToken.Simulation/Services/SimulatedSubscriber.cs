@@ -59,7 +59,7 @@ internal sealed record SimulatedHandler
     public Func<Publication, int, Reaction> React { get; init; } = static (_, _) => default;
 }
 
-/// <summary>What a handler does with a message.</summary>
+/// <summary>Says how a simulated handler ends an attempt, and when.</summary>
 /// <param name="End">How it ends.</param>
 /// <param name="Takes">The time until then, or null for the usual one.</param>
 internal readonly record struct Reaction(HandlerEnd End, TimeSpan? Takes = null);

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace HyperToken.Benchmarks.Groups;
 
-/// <summary>What the verb <c>groups</c> was asked for.</summary>
+/// <summary>The options of the verb <c>groups</c>.</summary>
 internal sealed record GroupsOptions
 {
     public const string Usage =
