@@ -8,15 +8,19 @@ namespace HyperToken.Benchmarks;
 /// of JSON. The child ends when its input closes, so it does not outlive a parent that is killed.
 /// </summary>
 /// <param name="args">The child's command line. Its verb has to call <see cref="ServeAsync"/>.</param>
-internal sealed class ChildProcess(params string[] args) : IDisposable
+/// <param name="environment">Variables that the child gets unless this process has them.</param>
+internal sealed class ChildProcess(string[] args, IReadOnlyDictionary<string, string> environment) : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
 
-    private readonly Process _process = Process.Start(new ProcessStartInfo("dotnet", [typeof(ChildProcess).Assembly.Location, .. args])
+    private readonly Process _process = Start(args, environment);
+
+    public ChildProcess(params string[] args)
+        : this(args, new Dictionary<string, string>())
     {
-        RedirectStandardInput = true,
-        RedirectStandardOutput = true,
-    })!;
+    }
+
+    public int Id => _process.Id;
 
     /// <summary>Runs in the child, and answers commands until the input closes.</summary>
     /// <param name="start">Starts the child's work, and returns the function that answers the words of a command.</param>
@@ -46,10 +50,26 @@ internal sealed class ChildProcess(params string[] args) : IDisposable
         return JsonSerializer.Deserialize<T>(answer)!;
     }
 
+    /// <summary>Ends the child without waiting for it.</summary>
+    public void Kill() => _process.Kill();
+
     public void Dispose()
     {
         _process.Kill();
         _process.WaitForExit();
         _process.Dispose();
+    }
+
+    private static Process Start(string[] args, IReadOnlyDictionary<string, string> environment)
+    {
+        var start = new ProcessStartInfo("dotnet", [typeof(ChildProcess).Assembly.Location, .. args])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+        };
+        foreach (var (name, value) in environment)
+            start.Environment.TryAdd(name, value);
+
+        return Process.Start(start)!;
     }
 }

@@ -10,6 +10,7 @@ using HyperToken.Benchmarks.Large;
 using HyperToken.Benchmarks.Live;
 using HyperToken.Benchmarks.Log;
 using HyperToken.Benchmarks.Overload;
+using HyperToken.Benchmarks.Publishing;
 using HyperToken.Benchmarks.SlowLinks;
 using HyperToken.Benchmarks.Steady;
 
@@ -30,6 +31,11 @@ switch (args)
         return await SteadyRun.RunAsync(args[1..]);
     case ["cluster", ..]:
         return await ClusterRun.RunAsync(args[1..]);
+    case ["publish", ..]:
+        return await PublishRun.RunAsync(args[1..]);
+    case [PublishNode.Verb, var system, var number, var total, var board, var hocon]
+        when Contender.Named(system) is { } contender && int.TryParse(number, out var node) && int.TryParse(total, out var nodes):
+        return await PublishNode.RunAsync(contender, node, nodes, board, hocon);
     case ["log"] or ["log", _]:
         return await LogRun.RunAsync(args.ElementAtOrDefault(1));
     case ["groups", ..]:

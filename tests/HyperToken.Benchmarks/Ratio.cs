@@ -15,6 +15,8 @@ internal sealed record Ratio(string Name, bool MoreIsBetter, IReadOnlyList<(doub
 
     public double Median => MedianOf(Each);
 
+    public double Worst => MoreIsBetter ? Each.Min() : Each.Max();
+
     public static double MedianOf(IEnumerable<double> values)
     {
         var sorted = values.Order().ToArray();

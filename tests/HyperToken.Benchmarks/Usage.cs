@@ -8,6 +8,7 @@ using HyperToken.Benchmarks.Groups;
 using HyperToken.Benchmarks.Large;
 using HyperToken.Benchmarks.Live;
 using HyperToken.Benchmarks.Overload;
+using HyperToken.Benchmarks.Publishing;
 using HyperToken.Benchmarks.SlowLinks;
 using HyperToken.Benchmarks.Steady;
 
@@ -36,6 +37,7 @@ internal static class Usage
               overload [OPTIONS]         what comes of it when all nodes publish as fast as they can
               steady [NUMBERS]           what a delivery costs at a steady rate
               large [OPTIONS]            large messages between peers that are linked by WebSocket: whether all arrive, how fast, and the memory they take
+              publish [OPTIONS]          topics with each node in a process of its own, beside DistributedPubSub and NATS
               cluster [OPTIONS]          topics in an Akka cluster, beside Akka.NET's DistributedPubSub on the same nodes
               encryption                 encrypted links beside plain ones: deliveries, and the cost of opening one
               log [NATS-SERVER]          the cost of log files; with the path of nats-server, beside JetStream
@@ -48,6 +50,7 @@ internal static class Usage
             {OverloadOptions.Usage}
             {SteadyRun.Usage}
             {LargeOptions.Usage}
+            {PublishOptions.Usage}
             {ClusterOptions.Usage}
             {GroupsOptions.Usage}
 

@@ -1,0 +1,28 @@
+namespace HyperToken.Benchmarks.Publishing;
+
+/// <summary>A system that is measured.</summary>
+/// <param name="Name">Its name on the command line.</param>
+/// <param name="Title">The heading of its column.</param>
+/// <param name="Rival">The system that its figures are divided by.</param>
+internal sealed record Contender(string Name, string Title, Contender? Rival = null)
+{
+    public static readonly Contender PubSub = new("pubsub", "DistributedPubSub");
+    public static readonly Contender Nats = new("nats", "NATS");
+    public static readonly Contender Topics = new("topics", "topics", PubSub);
+    public static readonly Contender Direct = new("direct", "direct links", Nats);
+    public static readonly Contender Selective = new("selective", "selective topics", PubSub);
+    public static readonly Contender Mediator = new("mediator", "mediator", PubSub);
+    public static readonly Contender Broadcast = new("broadcast", "broadcasts", PubSub);
+
+    /// <summary>Rivals are neighbours, so that they are measured right after each other.</summary>
+    public static readonly IReadOnlyList<Contender> Usual = [Topics, PubSub, Direct, Nats];
+
+    public static readonly IReadOnlyList<Contender> All = [.. Usual, Selective, Mediator, Broadcast];
+
+    private const int FrameOfAkkaRemote = 128_000;
+
+    public static Contender? Named(string name) => All.FirstOrDefault(contender => contender.Name == name);
+
+    /// <summary>DistributedPubSub drops what exceeds a frame, and a broadcast has no serializer.</summary>
+    public bool Carries(Case load) => load.IsRecord ? this != Broadcast : this != PubSub || load.Bytes < FrameOfAkkaRemote;
+}

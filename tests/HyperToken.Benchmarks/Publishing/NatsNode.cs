@@ -1,0 +1,43 @@
+using System.Text.Json.Serialization;
+using HyperToken.Benchmarks.Cluster;
+using NATS.Client.Core;
+
+namespace HyperToken.Benchmarks.Publishing;
+
+/// <summary>A client of core NATS. A subscription has one type, so records have a subject of their own.</summary>
+internal static partial class NatsNode
+{
+    private static readonly NatsJsonContextSerializer<Payload.JsonOrder> Json = new(OrderJson.Default);
+
+    public static async Task<Send> ConnectAsync(string url, string topic, IReadOnlyList<Inbox> inboxes)
+    {
+        // The client drops what a subscription has no room for, so that has to hold a whole window.
+        var room = Math.Max(NatsOpts.Default.SubPendingChannelCapacity, 2 * Window.MaxMessages);
+        var connection = new NatsConnection(new NatsOpts { Url = url, SubPendingChannelCapacity = room });
+        await connection.ConnectAsync();
+        foreach (var inbox in inboxes)
+        {
+            _ = ReadAsync(await connection.SubscribeCoreAsync(OrdersOf(inbox.Topic), serializer: Json), _ => inbox.Count());
+            _ = ReadAsync(await connection.SubscribeCoreAsync<byte[]>(inbox.Topic), bytes => inbox.Heard(bytes));
+        }
+
+        var orders = OrdersOf(topic);
+        return message => message is byte[] bytes
+            ? connection.PublishAsync(topic, bytes)
+            : connection.PublishAsync(orders, (Payload.JsonOrder)message, serializer: Json);
+    }
+
+    private static string OrdersOf(string topic) => $"{topic}.orders";
+
+    private static async Task ReadAsync<T>(INatsSub<T> subscription, Action<T> heard)
+    {
+        await foreach (var message in subscription.Msgs.ReadAllAsync())
+        {
+            if (message.Data is { } data)
+                heard(data);
+        }
+    }
+
+    [JsonSerializable(typeof(Payload.JsonOrder))]
+    private sealed partial class OrderJson : JsonSerializerContext;
+}

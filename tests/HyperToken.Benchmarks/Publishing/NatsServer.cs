@@ -1,0 +1,57 @@
+using System.Diagnostics;
+using HyperToken.Tests.Shared;
+
+namespace HyperToken.Benchmarks.Publishing;
+
+/// <summary>One server of core NATS with default settings.</summary>
+internal sealed class NatsServer : IDisposable
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly int _port = Ports.Free();
+    private readonly Process _process;
+
+    public NatsServer(string program)
+    {
+        _process = Process.Start(new ProcessStartInfo(program, ["-a", "127.0.0.1", "-p", $"{_port}"]) { RedirectStandardError = true })!;
+        _process.ErrorDataReceived += (_, line) => OnLogged(line.Data);
+        _process.BeginErrorReadLine();
+    }
+
+    public int Id => _process.Id;
+
+    public TimeSpan CpuTime => _process.TotalProcessorTime;
+
+    /// <summary>Returns the path of a program, or null. Debian puts the server into a folder that only root has on the PATH.</summary>
+    public static string? Find(string program) => (Environment.GetEnvironmentVariable("PATH") ?? "")
+        .Split(Path.PathSeparator)
+        .Append("/usr/sbin")
+        .SelectMany(folder => (string[])[Path.Combine(folder, program), Path.Combine(folder, $"{program}.exe")])
+        .Prepend(Path.GetFullPath(program))
+        .FirstOrDefault(File.Exists);
+
+    /// <summary>Returns the server's address as soon as it listens.</summary>
+    public async Task<string> UrlAsync()
+    {
+        await _ready.Task.WaitAsync(Patience);
+        return $"nats://127.0.0.1:{_port}";
+    }
+
+    public void Dispose()
+    {
+        _process.Kill();
+        _process.WaitForExit();
+        _process.Dispose();
+    }
+
+    private void OnLogged(string? line)
+    {
+        if (line is null)
+            _ready.TrySetException(new InvalidOperationException("nats-server has ended before it was ready."));
+        else if (line.Contains("Server is ready", StringComparison.Ordinal))
+            _ready.TrySetResult();
+        else if (!line.Contains("[INF]", StringComparison.Ordinal) || line.Contains("Slow Consumer", StringComparison.Ordinal))
+            Console.Error.WriteLine(line);
+    }
+}

@@ -1,0 +1,59 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Runtime;
+
+namespace HyperToken.Benchmarks.Publishing;
+
+/// <summary>What a process has used since its start.</summary>
+internal sealed record Used(TimeSpan CpuTime, long Allocated);
+
+/// <summary>One process of a <see cref="Fleet"/>.</summary>
+internal static class PublishNode
+{
+    public const string Verb = "publish-node";
+
+    /// <param name="contender">The system.</param>
+    /// <param name="node">The number of this node, from 0.</param>
+    /// <param name="nodes">How many there are.</param>
+    /// <param name="boardFile">The file of their <see cref="Board"/>.</param>
+    /// <param name="hocon">Further settings of an Akka node.</param>
+    public static Task<int> RunAsync(Contender contender, int node, int nodes, string boardFile, string hocon) =>
+        ChildProcess.ServeAsync(() => Task.FromResult(Start(contender, node, new Board(boardFile, nodes), hocon)));
+
+    private static Func<string[], Task<object?>> Start(Contender contender, int node, Board board, string hocon)
+    {
+        Inbox[] inboxes = [.. board.OthersThan(node).Select(other => new Inbox(board, other, node))];
+        var akka = contender == Contender.Nats ? null : new AkkaNode(contender, hocon);
+        Publisher? publisher = null;
+        return async command =>
+        {
+            switch (command)
+            {
+                case ["address"]:
+                    return akka?.Address;
+                case ["join", var address]:
+                    var topic = Inbox.TopicOf(node);
+                    var send = await (akka?.JoinAsync(address, topic, inboxes) ?? NatsNode.ConnectAsync(address, topic, inboxes));
+                    publisher = new Publisher(board, node, send);
+                    return null;
+                case ["greet"]:
+                    await publisher!.GreetAsync();
+                    return null;
+                case ["publish", var name, var time]:
+                    return await publisher!.RunAsync(Case.Named(name)!, TimeSpan.Parse(time, CultureInfo.InvariantCulture));
+                case ["used"]:
+                    return new Used(Environment.CpuUsage.TotalTime, GC.GetTotalAllocatedBytes(precise: true));
+                case ["delays"]:
+                    return inboxes.SelectMany(inbox => inbox.TakeDelays()).ToArray();
+                case ["peak"]:
+                    using (var process = Process.GetCurrentProcess())
+                        return process.PeakWorkingSet64;
+                case ["collector"]:
+                    var mode = GCSettings.LatencyMode == GCLatencyMode.Batch ? "non-concurrent" : "concurrent";
+                    return $"{mode} {(GCSettings.IsServerGC ? "server" : "workstation")} GC";
+                default:
+                    throw new ArgumentException($"Unknown command: {string.Join(' ', command)}");
+            }
+        };
+    }
+}

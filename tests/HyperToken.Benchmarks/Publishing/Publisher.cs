@@ -1,0 +1,85 @@
+using System.Diagnostics;
+using HyperToken.Benchmarks.Cluster;
+
+namespace HyperToken.Benchmarks.Publishing;
+
+/// <summary>Publishes a byte array or a <see cref="Payload.JsonOrder"/> to this node's topic.</summary>
+internal delegate ValueTask Send(object message);
+
+/// <summary>What one node has published in one measurement.</summary>
+/// <param name="Sent">The number of messages.</param>
+/// <param name="Received">How many each subscriber has got.</param>
+/// <param name="Began">The timestamp of the first call.</param>
+/// <param name="Ended">The timestamp at which the last subscriber had everything.</param>
+internal sealed record Published(long Sent, long[] Received, long Began, long Ended);
+
+/// <summary>The callers of one node. They are the same for every system.</summary>
+internal sealed class Publisher(Board board, int node, Send send)
+{
+    private static readonly TimeSpan BetweenGreetings = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Ends when all others hear this node. Not every system says when a subscription is known everywhere.</summary>
+    public async Task GreetAsync()
+    {
+        while (!board.OthersThan(node).All(other => board.IsGreeted(node, other)))
+        {
+            await send(Inbox.Stamped(sizeof(long), Inbox.Greeting));
+            await Task.Delay(BetweenGreetings);
+        }
+    }
+
+    public async Task<Published> RunAsync(Case load, TimeSpan time)
+    {
+        var (window, began) = (new Window(board, node, load.Bytes), Stopwatch.GetTimestamp());
+        if (load.PerSecond is null)
+            await Task.WhenAll(Enumerable.Range(0, load.Callers).Select(_ => Task.Run(() => CallAsync(load, window, began, time))));
+        else
+            await Task.WhenAll(await Task.Factory.StartNew(() => Pace(load, window, began, time), TaskCreationOptions.LongRunning));
+
+        await window.EmptyAsync();
+        return new Published(window.Sent, window.Received, began, Stopwatch.GetTimestamp());
+    }
+
+    private static object Create(Case load, int number) => load.IsRecord ? Payload.Json.Create(number) : new byte[load.Bytes];
+
+    private async Task CallAsync(Case load, Window window, long began, TimeSpan time)
+    {
+        var batch = new Task[load.Batch];
+        var step = load.Batch > 1 ? load.Batch : window.Step;
+        while (await window.RoomAsync() && Stopwatch.GetElapsedTime(began) < time)
+        {
+            window.Add(step);
+            if (load.Batch > 1)
+            {
+                for (var i = 0; i < step; i++)
+                    batch[i] = send(Create(load, i)).AsTask();
+
+                await Task.WhenAll(batch);
+            }
+            else
+            {
+                for (var i = 0; i < step; i++)
+                    await send(Create(load, i));
+            }
+        }
+    }
+
+    /// <summary>
+    /// Needs a thread of its own, because timers are too coarse. It awaits no call: a slow one would put off the next messages, and so
+    /// hide their delay.
+    /// </summary>
+    private List<Task> Pace(Case load, Window window, long began, TimeSpan time)
+    {
+        var calls = new List<Task>();
+        while (Stopwatch.GetElapsedTime(began) is var elapsed && elapsed < time)
+        {
+            while (calls.Count <= elapsed.TotalSeconds * load.PerSecond)
+                calls.Add(send(Inbox.Stamped(load.Bytes, Stopwatch.GetTimestamp())).AsTask());
+
+            Thread.Sleep(1);
+        }
+
+        window.Add(calls.Count);
+        return calls;
+    }
+}

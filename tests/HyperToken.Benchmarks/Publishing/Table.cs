@@ -1,0 +1,69 @@
+using System.Globalization;
+
+namespace HyperToken.Benchmarks.Publishing;
+
+/// <summary>One kind of figure: a row for each case, and columns for the systems and for the ratios of rivals.</summary>
+/// <param name="title">The heading of the first column, by which the table is found in RESULTS.md.</param>
+/// <param name="moreIsBetter">Whether the higher figure wins.</param>
+/// <param name="isMain">Whether <see cref="MainRatios"/> watches it.</param>
+internal sealed class Table(string title, bool moreIsBetter = false, bool isMain = true)
+{
+    private const string Dash = "–";
+
+    private readonly OrderedDictionary<string, Dictionary<Contender, List<double>>> _rows = [];
+
+    public string Title => title;
+
+    public bool IsMain => isMain;
+
+    public bool IsEmpty => _rows.Count == 0;
+
+    /// <summary>Returns the systems whose rival is measured too.</summary>
+    public static IEnumerable<Contender> Compared(IReadOnlyList<Contender> systems) =>
+        systems.Where(system => system.Rival is { } rival && systems.Contains(rival));
+
+    public static string RatioColumnOf(Contender system) => $"{system.Title} ÷ {system.Rival!.Title}";
+
+    /// <summary>Adds the figure of the next round, if there is one.</summary>
+    public void Add(string row, Contender system, double? figure)
+    {
+        if (figure is not { } value)
+            return;
+
+        _rows.TryAdd(row, []);
+        _rows[row].TryAdd(system, []);
+        _rows[row][system].Add(value);
+    }
+
+    public IEnumerable<Ratio> RatiosOf(Contender system) => _rows.Keys.Select(row => RatioOf(row, system)).OfType<Ratio>();
+
+    public IEnumerable<string> Markdown(IReadOnlyList<Contender> systems)
+    {
+        var compared = Compared(systems).ToList();
+        string[] columns =
+        [
+            .. systems.Select(system => system.Title),
+            .. compared.SelectMany(system => (string[])[RatioColumnOf(system), "worst round"]),
+        ];
+        yield return Line([title, .. columns]);
+        yield return $"|---|{string.Concat(columns.Select(_ => "--:|"))}";
+        foreach (var (row, rounds) in _rows)
+        {
+            var medians = systems.Select(system => rounds.TryGetValue(system, out var figures) ? Ratio.MedianOf(figures) : (double?)null);
+            var ratios = compared.Select(system => RatioOf(row, system)).SelectMany(ratio => (double?[])[ratio?.Median, ratio?.Worst]);
+            yield return Line([row, .. medians.Concat(ratios).Select(Cell)]);
+        }
+    }
+
+    private static string Line(string[] cells) => $"| {string.Join(" | ", cells)} |";
+
+    /// <summary>Small ratios get a third decimal, or rounding alone would move them when they are read back.</summary>
+    private static string Cell(double? figure) =>
+        figure?.ToString(figure switch { >= 100 => "#,0", >= 10 => "0.0", >= 0.1 => "0.00", _ => "0.000" }, CultureInfo.InvariantCulture)
+        ?? Dash;
+
+    private Ratio? RatioOf(string row, Contender system) =>
+        _rows[row].TryGetValue(system, out var ours) && _rows[row].TryGetValue(system.Rival!, out var theirs)
+            ? new Ratio(row, moreIsBetter, [.. theirs.Zip(ours)])
+            : null;
+}

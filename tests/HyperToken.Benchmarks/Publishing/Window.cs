@@ -1,0 +1,69 @@
+using System.Diagnostics;
+
+namespace HyperToken.Benchmarks.Publishing;
+
+/// <summary>Keeps a publisher from running away from its slowest subscriber, for one measurement.</summary>
+internal sealed class Window
+{
+    public const int MaxMessages = 8192;
+
+    private const int MaxBytes = 16 << 20;
+
+    /// <summary>Longer than a subscriber of a topic waits for a missing message.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+
+    private readonly Board _board;
+    private readonly int _publisher;
+    private readonly (int Node, long Before)[] _subscribers;
+    private readonly int _size;
+    private long _sent;
+
+    public Window(Board board, int publisher, int messageLength)
+    {
+        (_board, _publisher) = (board, publisher);
+        _subscribers = [.. board.OthersThan(publisher).Select(node => (node, board.Count(publisher, node)))];
+        _size = Math.Min(MaxMessages, MaxBytes / messageLength);
+    }
+
+    /// <summary>How many messages a caller publishes between two looks at the board.</summary>
+    public int Step => Math.Clamp(_size / 16, 1, 64);
+
+    public long Sent => Interlocked.Read(ref _sent);
+
+    /// <summary>How many messages each subscriber has got.</summary>
+    public long[] Received => [.. _subscribers.Select(subscriber => _board.Count(_publisher, subscriber.Node) - subscriber.Before)];
+
+    public void Add(int messages) => Interlocked.Add(ref _sent, messages);
+
+    /// <returns>False if messages seem to be lost.</returns>
+    public ValueTask<bool> RoomAsync() => WaitAsync(_size);
+
+    /// <returns>False if messages seem to be lost.</returns>
+    public ValueTask<bool> EmptyAsync() => WaitAsync(0);
+
+    private async ValueTask<bool> WaitAsync(int allowed)
+    {
+        var (last, movedAt) = (-1L, 0L);
+        while (Slowest() is var slowest && Sent - slowest > allowed)
+        {
+            if (slowest != last)
+                (last, movedAt) = (slowest, Stopwatch.GetTimestamp());
+            else if (Stopwatch.GetElapsedTime(movedAt) > Patience)
+                return false;
+
+            // Shared memory cannot signal, and spinning would take a core from the subscribers.
+            await Task.Delay(1);
+        }
+
+        return true;
+    }
+
+    private long Slowest()
+    {
+        var slowest = long.MaxValue;
+        foreach (var (node, before) in _subscribers)
+            slowest = Math.Min(slowest, _board.Count(_publisher, node) - before);
+
+        return slowest;
+    }
+}
