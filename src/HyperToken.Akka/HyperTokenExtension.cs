@@ -8,7 +8,7 @@ using HyperToken.Configuration;
 using HyperToken.Links;
 using HyperToken.Links.Sockets;
 using HyperToken.Log;
-using HyperToken.Overlay.Broadcast.Packs;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;

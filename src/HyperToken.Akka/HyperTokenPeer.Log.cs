@@ -89,7 +89,7 @@ public sealed partial class HyperTokenPeer
             return wait;
 
         var until = Extension.Clock.Now + wait;
-        topics.Queue.IsLeaving = true;
+        topics.Queue.SetLeaving(true);
         await AskUnlessStoppedAsync(topics.Actor, new LeaveTopics(until), wait).ConfigureAwait(false);
         return until - Overlay.Instant.Min(until, Extension.Clock.Now);
     }

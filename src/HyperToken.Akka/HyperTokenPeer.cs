@@ -149,7 +149,7 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     /// <summary>Stops the peer at once, as a crash would, without a word to its neighbours.</summary>
     public async Task KillAsync()
     {
-        // Callers were promised that the messages in the open pack are on their way.
+        // Callers were promised that the messages in the send buffer are on their way.
         Actor.Tell(PeerRequests.SendPack.Instance, ActorRefs.NoSender);
         await Actor.GracefulStop(_timeout).ConfigureAwait(false);
         await Log.Closed.WaitAsync(_timeout).ConfigureAwait(false);
@@ -195,7 +195,7 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
         await StopSubscriptionsAsync().ConfigureAwait(false);
         wait = await LeaveTopicsAsync(wait).ConfigureAwait(false);
         await (Status?.SayGoodbyeAsync() ?? Task.CompletedTask).ConfigureAwait(false);
-        _memory.Publications.IsLeaving = true;
+        _memory.Publications.SetLeaving(true);
         try
         {
             await AskAsync<PeerRequests.Done>(new PeerRequests.Leave(wait), wait + Settings.Link.CloseTimeout).ConfigureAwait(false);
@@ -203,7 +203,7 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
         finally
         {
             // A peer that has left has closed the queue for good. One that has crashed instead goes on.
-            _memory.Publications.IsLeaving = false;
+            _memory.Publications.SetLeaving(false);
         }
 
         await KillAsync().ConfigureAwait(false);

@@ -40,7 +40,7 @@ internal sealed class PlainSubscriber(HyperTokenPeer peer, TopicsHandle topics, 
     }
 
     protected override void Subscribe() =>
-        _ = BeginAsync(Peer.AskAsync<PeerRequests.Done>(topics.Actor, new NodeMessage(new AddSubscriber(to, new HostRef(this)))));
+        _ = BeginAsync(Peer.AskAsync<PeerRequests.Done>(topics.Actor, new NodeMessage(topics.Subscription(to, this))));
 
     protected override Task UnsubscribeAsync() => Peer.AskUnlessStoppedAsync(topics.Actor, new RemoveSubscriber(to, new HostRef(this)));
 

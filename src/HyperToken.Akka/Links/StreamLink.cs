@@ -232,7 +232,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         switch (_queue.Add(frame))
         {
             case (LinkQueue.Offer.Wake or LinkQueue.Offer.Queued) and var offer
-                when _ackDelay is not null && Abilities.HasFlag(LinkAbilities.Packs) && frame.Decoded is AckFrame { MayWait: true }:
+                when _ackDelay is not null && Abilities.HasFlag(LinkAbilities.LateAcks) && frame.Decoded is AckFrame { MayWait: true }:
                 _ackDelay.Queued(isFirst: offer == LinkQueue.Offer.Wake, now);
 
                 // Another thread may have added a frame before the delay began.

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 using HyperToken.Configuration;
 using HyperToken.Links;
 using HyperToken.Overlay.Peer;
@@ -67,6 +68,9 @@ internal sealed partial class PeerActor
         var reason = $"Peer {_blueprint.Self.Id.ShortId} has stopped.";
         _blueprint.Memory.Publications.Close(reason);
         _publisher.Stop(new PeerUnavailableException(reason));
+        if (_blueprint.Memory.Publications.Count + _peer.Unsent is > 0 and var unsent)
+            _log.Warning("Peer {0} has stopped without leaving, and {1} of its messages were not sent", _peer.Self.Id.ShortId, unsent);
+
         Parts.Log?.FailAll(new PeerUnavailableException($"The message may or may not arrive. {reason}"));
         _application.Stop();
         _blueprint.Network.Release(_blueprint.Self.Id);
@@ -86,9 +90,10 @@ internal sealed partial class PeerActor
 
     private void Leave(IActorRef caller)
     {
+        _blueprint.Memory.Publications.Close(HasLeft);
+        _publisher.TakeAdmitted();
         _peer.Leave(_now, this);
         _links.HasLeft = true;
-        _blueprint.Memory.Publications.Close(HasLeft);
         _publisher.Stop(new PeerUnavailableException(HasLeft));
         _transport.Tell(new TransportActor.Drain(caller));
     }

@@ -29,6 +29,9 @@ internal sealed partial class PeerActor
             if (signal is RoleStarted && _role.IsNobody())
                 StartRole();
 
+            if (signal is LinkOpened or LinkClosed or ContactAdded or ContactEvicted or RolePublished or StrategyChanged)
+                _publisher.OnNeighboursChanged();
+
             var to = PeerWiring.AddresseesOf(signal);
             if (to.HasFlag(PeerPart.Peer))
                 PassToCore(signal);

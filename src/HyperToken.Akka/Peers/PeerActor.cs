@@ -7,6 +7,7 @@ using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
+using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wiring;
 using HyperToken.Publishing;
@@ -76,10 +77,10 @@ internal sealed partial class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     protected override void OnReceive(object message)
     {
         _now = _blueprint.Clock.Now;
+        _publisher.TakeAdmitted();
         switch (message)
         {
             case PublishQueue.Filled:
-                _publisher.QueueFilled();
                 break;
             case PackStream.Notice notice:
                 _publisher.Handle(notice);
@@ -166,9 +167,16 @@ internal sealed partial class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     private void OnPartSignal(NodeSignal signal)
     {
         if (signal is LogHandedOver)
+        {
             _departure.OnHandedOver();
-        else
-            Parts.Handle(signal, ActorRefs.Nobody, _now, this);
+            return;
+        }
+
+        // The topics hear of an admitted message at once, so a new subscriber gets it either that way or among the recalled ones.
+        if (signal is RecallBroadcasts)
+            _publisher.TakeLastAdmitted();
+
+        Parts.Handle(signal, ActorRefs.Nobody, _now, this);
     }
 
     /// <summary>Hands subscribers what this turn has brought, and lets the publisher make its next pack.</summary>
@@ -176,6 +184,7 @@ internal sealed partial class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     {
         PassOnSignals();
         _blueprint.Memory.Subscribers.Flush();
+        Parts.SendSignals();
         _publisher.Continue(_now);
         PassOnSignals();
         if (_departure.IsDue(_now, out var leaver))

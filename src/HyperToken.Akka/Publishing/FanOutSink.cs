@@ -8,28 +8,28 @@ using HyperToken.Peers;
 namespace HyperToken.Publishing;
 
 /// <summary>
-/// Gives each pack to its links, and asks for the next one while at least half of them have room. A <c>BroadcastHub</c> would run at
+/// Gives packs to their links, and asks for the next ones while at least half of them have room. A <c>BroadcastHub</c> would run at
 /// the pace of its slowest reader. Here a slow link overflows its own bounded queue, and its peer fetches the rest by repair.
 /// </summary>
 /// <param name="clock">The peer's clock.</param>
 /// <param name="onFull">Called when demand ends because the links are full, with a way to name further links of that pack.</param>
 /// <param name="onClosed">Called with each frame whose link has closed since the core chose it.</param>
-internal sealed class FanOutSink(PeerClock clock, Action<Action<ILink>> onFull, Action<Contact, Frame> onClosed) : GraphStage<SinkShape<OutgoingPack>>
+internal sealed class FanOutSink(PeerClock clock, Action<Action<ILink>> onFull, Action<Contact, Frame> onClosed) : GraphStage<SinkShape<OutgoingPacks>>
 {
-    public override SinkShape<OutgoingPack> Shape { get; } = new(new Inlet<OutgoingPack>("FanOut.in"));
+    public override SinkShape<OutgoingPacks> Shape { get; } = new(new Inlet<OutgoingPacks>("FanOut.in"));
 
     protected override GraphStageLogic CreateLogic(Attributes inheritedAttributes) => new Logic(Shape, clock, onFull, onClosed);
 
     private sealed class Logic : InGraphStageLogic
     {
-        private readonly Inlet<OutgoingPack> _in;
+        private readonly Inlet<OutgoingPacks> _in;
         private readonly PeerClock _clock;
         private readonly Action<Action<ILink>> _onFull;
         private readonly Action<Contact, Frame> _onClosed;
         private readonly List<ILink> _links = [];
         private Action _onRoom = null!;
 
-        public Logic(SinkShape<OutgoingPack> shape, PeerClock clock, Action<Action<ILink>> onFull, Action<Contact, Frame> onClosed)
+        public Logic(SinkShape<OutgoingPacks> shape, PeerClock clock, Action<Action<ILink>> onFull, Action<Contact, Frame> onClosed)
             : base(shape)
         {
             (_in, _clock, _onFull, _onClosed) = (shape.Inlet, clock, onFull, onClosed);
@@ -44,16 +44,16 @@ internal sealed class FanOutSink(PeerClock clock, Action<Action<ILink>> onFull, 
 
         public override void OnPush()
         {
-            var (pack, now) = (Grab(_in), _clock.Now);
-            foreach (var (link, frame) in pack.Copies)
+            var (packs, now) = (Grab(_in), _clock.Now);
+            foreach (var (link, frame) in packs.Copies)
             {
-                if (link.TrySend(FrameCodec.Encode(frame) with { Decoded = frame }, now))
-                    _links.Add(link);
-                else
+                if (!link.TrySend(FrameCodec.Encode(frame) with { Decoded = frame }, now))
                     _onClosed(link.Remote, frame);
+                else if (!_links.Contains(link))
+                    _links.Add(link);
             }
 
-            pack.Succeed();
+            packs.IsSent = true;
             if (!PullIfRoom())
                 _onFull(GetAsyncCallback<ILink>(AddLink));
         }

@@ -11,7 +11,7 @@ namespace HyperToken.Publishing;
 
 /// <summary>
 /// The stream that carries a peer's own packs to its links: the peer's actor is its source, and a <see cref="FanOutSink"/> its end.
-/// It has no buffer, so a pack is made only when the links can accept it, of everything that waits by then.
+/// It has no buffer, so packs are made only when the links can accept them, of everything that waits by then.
 /// </summary>
 internal sealed class PackStream
 {
@@ -23,7 +23,7 @@ internal sealed class PackStream
     {
         _peer = peer;
         _switch = Source.FromGraph(new DemandSource(this))
-            .ViaMaterialized(KillSwitches.Single<OutgoingPack>(), Keep.Right)
+            .ViaMaterialized(KillSwitches.Single<OutgoingPacks>(), Keep.Right)
             .To(new FanOutSink(clock, add => Tell(new LinksFull(this, add)), (to, frame) => Tell(new PeerActor.SendAgain(to, frame))))
             .WithAttributes(ActorAttributes.CreateDispatcher(HyperTokenSettings.Dispatcher))
             .Run(materializer);
@@ -36,8 +36,8 @@ internal sealed class PackStream
     /// <summary>A message from a stream to its peer. A replaced stream may still have notices in the mailbox.</summary>
     internal abstract record Notice(PackStream From) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
-    /// <summary>The links have room for one more pack.</summary>
-    internal sealed record Demand(PackStream From, Action<OutgoingPack> Push) : Notice(From);
+    /// <summary>The links have room for more packs.</summary>
+    internal sealed record Demand(PackStream From, Action<OutgoingPacks> Push) : Notice(From);
 
     /// <summary>The links have accepted the last pack, and most of them are full now.</summary>
     internal sealed record LinksFull(PackStream From, Action<ILink> AddLink) : Notice(From);
@@ -46,27 +46,27 @@ internal sealed class PackStream
     internal sealed record Ended(PackStream From, Exception? Cause) : Notice(From);
 
     /// <summary>Passes demand on to the peer's actor, and emits the pack that it answers with.</summary>
-    private sealed class DemandSource(PackStream stream) : GraphStage<SourceShape<OutgoingPack>>
+    private sealed class DemandSource(PackStream stream) : GraphStage<SourceShape<OutgoingPacks>>
     {
-        public override SourceShape<OutgoingPack> Shape { get; } = new(new Outlet<OutgoingPack>("Packs.out"));
+        public override SourceShape<OutgoingPacks> Shape { get; } = new(new Outlet<OutgoingPacks>("Packs.out"));
 
         protected override GraphStageLogic CreateLogic(Attributes inheritedAttributes) => new Logic(Shape, stream);
 
         private sealed class Logic : OutGraphStageLogic
         {
-            private readonly Outlet<OutgoingPack> _out;
+            private readonly Outlet<OutgoingPacks> _out;
             private readonly PackStream _stream;
             private Demand? _demand;
             private Exception? _cause;
 
-            public Logic(SourceShape<OutgoingPack> shape, PackStream stream)
+            public Logic(SourceShape<OutgoingPacks> shape, PackStream stream)
                 : base(shape)
             {
                 (_out, _stream) = (shape.Outlet, stream);
                 SetHandler(_out, this);
             }
 
-            public override void OnPull() => _stream.Tell(_demand ??= new Demand(_stream, GetAsyncCallback<OutgoingPack>(pack => Push(_out, pack))));
+            public override void OnPull() => _stream.Tell(_demand ??= new Demand(_stream, GetAsyncCallback<OutgoingPacks>(pack => Push(_out, pack))));
 
             public override void OnDownstreamFinish(Exception cause)
             {

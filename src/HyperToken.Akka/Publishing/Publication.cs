@@ -32,6 +32,15 @@ internal abstract class Publication(string type, ReadOnlyMemory<byte> payload)
     /// <summary>Hears how much of the message other peers have received; null if nobody wants to know.</summary>
     public ProgressReports? Progress { get; init; }
 
+    /// <summary>The message with its number, if it got that in its caller's thread.</summary>
+    public EnvelopeBody? Message { get; set; }
+
+    /// <summary>Whether nobody else has the payload, so that it needs no copy.</summary>
+    public bool OwnsPayload { get; set; }
+
+    /// <summary>Returns the payload for the send buffer. A caller may use its own memory again once its call has ended.</summary>
+    public ReadOnlyMemory<byte> PayloadToKeep() => OwnsPayload ? payload : payload.ToArray();
+
     /// <summary>Reports to the caller that the message has its number and is on its way to so many contacts. Any thread may call it.</summary>
     public abstract void Succeed(EnvelopeBody message, int sentTo);
 

@@ -7,8 +7,9 @@ using HyperToken.Overlay.Broadcast;
 namespace HyperToken.Publishing;
 
 /// <summary>
-/// Holds publications until the peer's stream asks for its next pack, or its topics have room. Any thread may add to it, and only the
-/// first publication of a burst wakes the actor. The queue outlives a crash of that actor.
+/// Holds publications until the peer's actor, or that of its topics, takes them. While that actor has room, a publication is
+/// <em>admitted</em> and its call ends at once; otherwise it <em>waits</em>, and its caller with it. Any thread may add to the queue, and
+/// only the first publication of a burst wakes the actor. The queue outlives a crash of that actor.
 /// </summary>
 internal sealed class PublishQueue(PublishSettings settings)
 {
@@ -18,6 +19,12 @@ internal sealed class PublishQueue(PublishSettings settings)
     private readonly Lock _lock = new();
     private readonly Queue<Publication> _patient = [];
     private Queue<(Publication Publication, long Since)> _waiting = [];
+    private List<Publication> _admitted = [];
+    private List<Publication> _taken = [];
+    private IAdmission? _admission;
+    private PublishRoom _room;
+    private int _admittedBytes;
+    private bool _isLeaving;
     private IActorRef? _idlePeer;
     private Timer? _expiry;
     private bool _isHeldBack;
@@ -25,25 +32,25 @@ internal sealed class PublishQueue(PublishSettings settings)
     private int _backlog;
     private string? _closedBecause;
 
-    /// <summary>Whether the peer has been asked to leave. It still sends what waits, and accepts nothing new.</summary>
-    public bool IsLeaving { private get; set; }
-
+    /// <summary>The number of publications, admitted or not.</summary>
     public int Count
     {
         get
         {
             lock (_lock)
-                return _waiting.Count + _patient.Count;
+                return _admitted.Count + Waiting;
         }
     }
 
     /// <inheritdoc cref="Pause"/>
     public bool IsPaused => Volatile.Read(ref _isPaused);
 
+    private int Waiting => _waiting.Count + _patient.Count;
+
     /// <summary>Publications that gathered during a pause do not count while the peer works them off.</summary>
     private int MaxWaiting => (int)Math.Min(int.MaxValue, (long)settings.MaxWaiting + _backlog);
 
-    /// <summary>Adds a publication, or fails it.</summary>
+    /// <summary>Admits a publication, lets it wait, or fails it.</summary>
     public void Add(Publication publication)
     {
         IActorRef? peer;
@@ -55,42 +62,71 @@ internal sealed class PublishQueue(PublishSettings settings)
                 return;
             }
 
-            if (publication.IsPatient)
-                _patient.Enqueue(publication);
-            else
-                _waiting.Enqueue((publication, Stopwatch.GetTimestamp()));
+            if (!TryAdmit(publication))
+                Enqueue(publication);
 
-            _expiry ??= ExpireAfter(settings.MaxWait);
             (peer, _idlePeer) = (_idlePeer, null);
         }
 
         peer?.Tell(Filled.Instance, ActorRefs.NoSender);
     }
 
-    /// <summary>Takes the next publication. If there is none, the peer's actor gets <see cref="Filled"/> as soon as there is.</summary>
-    public bool TryTake(IActorRef peer, [NotNullWhen(true)] out Publication? publication)
+    /// <summary>
+    /// Admits publications from now on, as far as there is room and none waits. Call it when everything that was taken has had its effect.
+    /// </summary>
+    public void Open(IAdmission admission, PublishRoom room)
+    {
+        lock (_lock)
+            (_admission, _room) = (admission, Waiting == 0 && !_isPaused ? room.Less(_admitted.Count, _admittedBytes) : PublishRoom.None);
+    }
+
+    /// <summary>Admits no more until the next <see cref="Open"/>.</summary>
+    public void StopAdmitting()
+    {
+        lock (_lock)
+            _room = PublishRoom.None;
+    }
+
+    /// <summary>Takes the admitted publications, which are older than all that wait. The next call overwrites the list.</summary>
+    public List<Publication> TakeAdmitted()
+    {
+        _taken.Clear();
+        lock (_lock)
+            (_admitted, _taken, _admittedBytes) = (_taken, _admitted, 0);
+
+        return _taken;
+    }
+
+    /// <summary>Takes the next publication that waits, unless admitted ones have to be taken first.</summary>
+    public bool TryTake([NotNullWhen(true)] out Publication? publication)
     {
         lock (_lock)
         {
             publication = null;
-            if (!_isPaused && _waiting.TryDequeue(out var next))
-                publication = next.Publication;
-            else if (_isPaused || !_patient.TryDequeue(out publication))
-                _idlePeer = peer;
+            if (_isPaused || _admitted.Count > 0)
+                return false;
 
+            publication = _waiting.TryDequeue(out var next) ? next.Publication : _patient.Count > 0 ? _patient.Dequeue() : null;
             _backlog = Math.Min(_backlog, _waiting.Count);
             return publication is not null;
         }
     }
 
-    /// <summary>Returns true if nothing waits. Then an actor gets <see cref="Filled"/> as soon as something does.</summary>
+    /// <summary>Returns true if there is nothing to take. Then an actor gets <see cref="Filled"/> as soon as there is.</summary>
     public bool TrySleep(IActorRef actor)
     {
         lock (_lock)
         {
-            _idlePeer = _waiting.Count + _patient.Count == 0 ? actor : null;
+            _idlePeer = _admitted.Count == 0 && (Waiting == 0 || _isPaused) ? actor : null;
             return _idlePeer is not null;
         }
+    }
+
+    /// <summary>Notes whether the peer has been asked to leave. It still sends what it has, and accepts nothing new.</summary>
+    public void SetLeaving(bool isLeaving)
+    {
+        lock (_lock)
+            _isLeaving = isLeaving;
     }
 
     /// <summary>Notes whether full links or late acknowledgements hold the peer back. Then only <c>max-waiting</c> publications may wait.</summary>
@@ -114,7 +150,7 @@ internal sealed class PublishQueue(PublishSettings settings)
     {
         lock (_lock)
         {
-            _isPaused = isPaused;
+            (_isPaused, _room) = (isPaused, PublishRoom.None);
             _backlog = _waiting.Count;
             _expiry?.Dispose();
             _expiry = ExpireAfter(settings.MaxWait);
@@ -122,21 +158,47 @@ internal sealed class PublishQueue(PublishSettings settings)
         }
     }
 
-    /// <summary>Fails the publications that wait, and all that follow.</summary>
+    /// <summary>Fails the publications that wait, and all that follow. Admitted ones can still be taken.</summary>
     public void Close(string reason)
     {
         lock (_lock)
         {
             (_closedBecause, _isPaused) = (reason, false);
             _expiry?.Dispose();
-            while (TryTake(ActorRefs.Nobody, out var publication))
+            foreach (var publication in _waiting.Select(each => each.Publication).Concat(_patient))
                 publication.Fail(new PeerUnavailableException(reason));
+
+            _waiting.Clear();
+            _patient.Clear();
         }
+    }
+
+    private bool TryAdmit(Publication publication)
+    {
+        if (!_room.IsLeft || !_admission!.TryAdmit(publication))
+            return false;
+
+        _admitted.Add(publication);
+        _admittedBytes += publication.Payload.Length;
+        _room = _room.Less(messages: 1, publication.Payload.Length);
+        return true;
+    }
+
+    private void Enqueue(Publication publication)
+    {
+        if (publication.IsPatient)
+            _patient.Enqueue(publication);
+        else
+            _waiting.Enqueue((publication, Stopwatch.GetTimestamp()));
+
+        // Later publications must not overtake it.
+        _room = PublishRoom.None;
+        _expiry ??= ExpireAfter(settings.MaxWait);
     }
 
     private Exception? RefusalOf(Publication publication)
     {
-        if (_closedBecause is not null || IsLeaving)
+        if (_closedBecause is not null || _isLeaving)
             return new PeerUnavailableException(_closedBecause ?? "The peer is leaving its network, and takes no more messages.");
 
         return publication.IsPatient || _waiting.Count - MaxWaiting < (_isHeldBack ? 0 : Burst) ? null : Busy();

@@ -21,18 +21,25 @@ namespace HyperToken.Publishing;
 internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, LinkBook links, IActorRef self, IPeerOutput output, ILoggingAdapter log)
     : IPeerOutput
 {
+    /// <summary>One element of the stream has packs of about this length, so that long messages share its round trip and a write.</summary>
+    private const int ElementBytes = 128 << 10;
+
+    private readonly BroadcastAdmission _admission = new(peer.Messages, blueprint);
     private readonly PublishQueue _queue = blueprint.Memory.Publications;
     private readonly NodeParts _parts = blueprint.Memory.Parts;
     private readonly Dictionary<MessageId, AcknowledgedPublication> _acknowledged = [];
     private readonly Dictionary<MessageId, ProgressReports> _progress = [];
+    private readonly List<(Publication Publication, EnvelopeBody Message)> _callers = [];
     private PackStream? _stream = new(self, blueprint.Clock, blueprint.Materializer);
     private PackStream.Notice? _lastNotice;
-    private OutgoingPack _pack = new();
-    private bool _isQueueEmpty;
+    private OutgoingPacks _packs = new();
+    private OutgoingPacks _pushed = new() { IsSent = true };
+    private int _bytes;
+    private bool _hasMore;
     private bool? _isHeldBack;
 
     /// <summary>Whether messages are on their way through the stream, with nothing to hold them back.</summary>
-    public bool IsFlowing => _stream is not null && (_lastNotice is null || (_isHeldBack == false && !_isQueueEmpty));
+    public bool IsFlowing => _stream is not null && (_lastNotice is null || _hasMore);
 
     /// <summary>Whether every own message has left.</summary>
     public bool IsAllSent => _queue.Count == 0 && peer.Unsent == 0;
@@ -43,11 +50,33 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
     /// <summary>The time at which <see cref="Continue"/> has to be called, unless a message comes before.</summary>
     public Instant NextDeadline => _lastNotice is PackStream.Demand ? peer.PackDueAt : Instant.Never;
 
-    private bool HasRoom =>
-        peer.OwnUnacknowledged < blueprint.Settings.Publish.MaxUnacknowledged && peer.HasRoomToPack
-            && _parts.Log?.Gateway.MayPublish != false;
+    private PublishRoom Room => _stream is null || _lastNotice is PackStream.LinksFull || _parts.Log?.Gateway.MayPublish == false
+        ? PublishRoom.None
+        : peer.RoomToPublish(blueprint.Settings.Publish);
 
-    public void QueueFilled() => _isQueueEmpty = false;
+    /// <summary>
+    /// Hands the core the messages whose calls have ended. Call it before every message, so that no request of a caller overtakes them.
+    /// </summary>
+    public void TakeAdmitted()
+    {
+        foreach (var publication in _queue.TakeAdmitted())
+        {
+            peer.Buffer(publication.Message!);
+            Trace(publication.Message!);
+            if (publication.Echo is null)
+                blueprint.Memory.Subscribers.TellOwn(publication.Type, publication.Message!.Payload);
+        }
+    }
+
+    /// <summary>Takes the admitted messages, and admits no others in this turn.</summary>
+    public void TakeLastAdmitted()
+    {
+        _queue.StopAdmitting();
+        TakeAdmitted();
+    }
+
+    /// <summary>Notes that the next pack may go to other contacts than the last one.</summary>
+    public void OnNeighboursChanged() => _admission.SentTo = null;
 
     public void Handle(PackStream.Notice notice)
     {
@@ -58,58 +87,57 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
         if (notice is not PackStream.Ended ended)
             return;
 
-        _pack.Fail(new PeerUnavailableException("The peer's stream of broadcasts has failed. The message may still arrive by repair.", ended.Cause));
         if (ended.Cause is null)
         {
             _queue.Close("The peer's stream of broadcasts has stopped, as it does when the actor system shuts down.");
             return;
         }
 
-        log.Error(ended.Cause, "The stream of broadcasts of peer {0} has failed, and starts again", peer.Self.Id.ShortId);
+        log.Error(ended.Cause, "The stream of broadcasts of peer {0} has failed, and starts again. Repair brings its last messages", peer.Self.Id.ShortId);
         _stream = new PackStream(self, blueprint.Clock, blueprint.Materializer);
     }
 
-    /// <summary>Makes the next pack if the stream wants one. Call it after every message, because each may have made room.</summary>
+    /// <summary>Makes the next packs if the stream wants some. Call it after every message, because each may have made room.</summary>
     public void Continue(Instant now)
     {
-        if (_lastNotice is PackStream.Demand demand && ((!_isQueueEmpty && HasRoom) || peer.PackDueAt <= now))
+        if (_lastNotice is PackStream.Demand demand)
             Supply(demand, now);
 
-        var isHeldBack = _lastNotice is PackStream.LinksFull || !HasRoom;
-        if (isHeldBack != _isHeldBack)
-            _queue.SetHeldBack(isHeldBack);
+        var room = Room;
+        _queue.Open(_admission, room);
+        if (_isHeldBack != !room.IsLeft)
+            _queue.SetHeldBack(!room.IsLeft);
 
-        _isHeldBack = isHeldBack;
+        _isHeldBack = !room.IsLeft;
+
+        // Otherwise the next demand or acknowledgement brings the next turn.
+        _hasMore = _lastNotice is PackStream.Demand && room.IsLeft && !_queue.TrySleep(self);
+        if (_hasMore)
+            self.Tell(PublishQueue.Filled.Instance);
     }
 
     private void Supply(PackStream.Demand demand, Instant now)
     {
-        _pack = new OutgoingPack();
-        for (var room = Pack.MaxMessages - peer.Unsent; room > 0 && _pack.Copies.Count == 0 && HasRoom; room--)
-        {
-            _isQueueEmpty = !_queue.TryTake(self, out var publication);
-            if (publication is null)
-                break;
-
+        for (var left = Room.Messages; left > 0 && _packs.Copies.Count == 0 && Room.IsLeft && _queue.TryTake(out var publication); left--)
             Publish(publication, now);
-        }
 
-        if (_pack.Copies.Count == 0 && peer.PackDueAt <= now)
-            peer.SendPack(now, this);
-
-        _pack.SentTo = peer.LastSentTo;
-        _parts.SendSignals();
-        if (_pack.Copies.Count > 0)
+        while (_bytes < ElementBytes && peer.PackDueAt <= now)
         {
-            _lastNotice = null;
-            demand.Push(_pack);
-            return;
+            peer.SendPack(now, this);
+            _admission.SentTo = peer.LastSentTo;
         }
 
-        // The messages are in the open pack, or have gone another way. A caller that awaits each one can add the next to that pack.
-        _pack.Succeed();
-        if (!_isQueueEmpty)
-            self.Tell(PublishQueue.Filled.Instance);
+        if (_packs.Copies.Count > 0)
+        {
+            (_lastNotice, _pushed, _packs, _bytes) = (null, _packs, new OutgoingPacks(), 0);
+            demand.Push(_pushed);
+        }
+
+        _parts.SendSignals();
+        foreach (var (publication, message) in _callers)
+            publication.Succeed(message, peer.LastSentTo);
+
+        _callers.Clear();
     }
 
     private void Publish(Publication publication, Instant now)
@@ -141,20 +169,19 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
 
     private void PublishPacked(Publication publication, Instant now)
     {
-        var message = peer.BroadcastPacked(publication.Type, publication.Payload, publication.ClientId, now, this);
+        var payload = peer.Messages.MayBuffer(publication.Type, publication.Payload) ? publication.PayloadToKeep() : publication.Payload;
+        var message = peer.BroadcastPacked(publication.Type, payload, publication.ClientId, now, this);
         if (PeerLog.IsAwaitedBy(publication, blueprint.Settings.Peer.HasLogFile))
             _parts.StartLog().AwaitDisk(publication, message);
         else
-            _pack.AddCaller(publication, message);
+            _callers.Add((publication, message));
 
-        if (MessageTraces.AreWanted)
-            MessageTraces.Published(message.Id, message.Type, peer.Self.Id.ShortId);
-
+        Trace(message);
         if (publication.Progress is not { } progress)
             return;
 
         // This caller is promised that the links have the message.
-        peer.SendPack(now, this);
+        peer.SendAllPacks(now, this);
         if (peer.IsSending(message.Id))
             _progress.Add(message.Id, progress);
         else
@@ -169,13 +196,20 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
             MessageTraces.Published(id, publication.Type, peer.Self.Id.ShortId);
     }
 
+    private void Trace(EnvelopeBody message)
+    {
+        if (MessageTraces.AreWanted)
+            MessageTraces.Published(message.Id, message.Type, peer.Self.Id.ShortId);
+    }
+
     /// <summary>Payloads for open links go into the stream. The peer's actor sends everything else, and dials where it has to.</summary>
     void IPeerOutput.Send(Contact to, Frame frame)
     {
         if (frame is BroadcastFrame payload && links.Find(to.Id) is { IsOpen: true } link)
         {
             blueprint.Observer?.ReportSent(payload);
-            _pack.Copies.Add((link, payload));
+            _bytes += _packs.Copies is [.., var last] && last.Frame.Envelope == payload.Envelope ? 0 : payload.Envelope.Length;
+            _packs.Copies.Add((link, payload));
         }
         else
         {
@@ -187,19 +221,20 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
 
     void IPeerOutput.Deliver(EnvelopeBody body, int hops) => output.Deliver(body, hops);
 
-    /// <summary>Gives the links what has its number, without waiting for the stream. If that sends its pack just now, receivers drop the copy.</summary>
+    /// <summary>Gives the links what has its number, without waiting for the stream. If that sends its packs just now, receivers drop the copy.</summary>
     public void SendAtOnce(Instant now)
     {
-        if (_stream is not null && _lastNotice is null && !_pack.IsAnswered)
-            _pack.Copies.ForEach(copy => output.Send(copy.Link.Remote, copy.Frame));
+        if (_stream is not null && _lastNotice is null && !_pushed.IsSent)
+            _pushed.Copies.ForEach(copy => output.Send(copy.Link.Remote, copy.Frame));
 
-        peer.SendPack(now, output);
+        TakeAdmitted();
+        peer.SendAllPacks(now, output);
     }
 
     /// <summary>Lets the stream count a link over which its last pack is sent again. A leaf would otherwise wait for a frozen supernode.</summary>
     public void NoteFailover(Contact to, BroadcastFrame frame)
     {
-        if (_lastNotice is PackStream.LinksFull full && _pack.Copies[^1].Frame.Envelope == frame.Envelope && links.Find(to.Id) is { } link)
+        if (_lastNotice is PackStream.LinksFull full && _pushed.Copies[^1].Frame.Envelope == frame.Envelope && links.Find(to.Id) is { } link)
             full.AddLink(link);
     }
 
@@ -208,13 +243,17 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
     {
         _stream?.Stop();
         (_stream, _lastNotice) = (null, null);
-        _pack.Fail(new PeerUnavailableException($"The message may or may not arrive. {cause.Message}", cause.InnerException));
+        _queue.StopAdmitting();
+        foreach (var (publication, _) in _callers)
+            publication.Fail(new PeerUnavailableException($"The message may or may not arrive. {cause.Message}", cause.InnerException));
+
         foreach (var publication in _acknowledged.Values)
             publication.Fail(cause);
 
         foreach (var progress in _progress.Values)
             progress.Fail(cause);
 
+        _callers.Clear();
         _acknowledged.Clear();
         _progress.Clear();
     }

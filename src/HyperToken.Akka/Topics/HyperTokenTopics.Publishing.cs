@@ -24,7 +24,7 @@ public sealed partial class HyperTokenTopics
     {
         sender ??= ActorCell.GetCurrentSelfOrNoSender();
         return IsSelective(topic)
-            ? RouteAsync(TopicRoute.Topic, topic, message, sender)
+            ? RouteAsync(TopicRoute.Topic, topic, message, sender, mayEndEarly: !Peer.Settings.Peer.HasLogFile)
             : BroadcastAsync(topic, message, sender, static payload => new PlainPublication(TopicMessage.MessageType, payload));
     }
 
@@ -72,15 +72,15 @@ public sealed partial class HyperTokenTopics
     public async Task<IReadOnlyList<T>> AskAllAsync<T>(string topic, object question, TimeSpan limit) =>
         await (await PublishQuestionAsync<T>(topic, question, limit).ConfigureAwait(false)).All.ConfigureAwait(false);
 
-    /// <summary>Sends an object only to the nodes that listen. The task ends with their number.</summary>
-    internal Task<int> RouteAsync(TopicRoute route, string name, object message, IActorRef? sender)
+    /// <summary>Sends an object only to the nodes that listen. The task ends with their number, unless it may end early.</summary>
+    internal Task<int> RouteAsync(TopicRoute route, string name, object message, IActorRef? sender, bool mayEndEarly = false)
     {
         if (route is TopicRoute.Topic or TopicRoute.TopicIfHeard && Handle.Overflowed.IsCompleted)
             return PublishToAllAsync();
 
         using var span = MessageTraces.StartPublish(name, Peer.Id);
-        return QueueAsync(
-            new RoutedPublication(route, name, message, sender, Handle.Writer.Write(name, message, sender, isSelective: true)));
+        var payload = Handle.Writer.Write(name, message, sender, isSelective: true);
+        return QueueAsync(new RoutedPublication(route, name, message, sender, payload) { MayEndEarly = mayEndEarly });
 
         async Task<int> PublishToAllAsync()
         {
@@ -107,7 +107,7 @@ public sealed partial class HyperTokenTopics
         using var span = MessageTraces.StartPublish(topic, Peer.Id);
         var isSelective = IsSelective(topic);
         var broadcast = publicationOf(Handle.Writer.Write(topic, message, sender, isSelective));
-        broadcast.IsPatient = isSelective;
+        (broadcast.IsPatient, broadcast.OwnsPayload) = (isSelective, true);
         broadcast.Echo = isSelective
             ? null
             : new OwnObjectBroadcast(topic, new HostRef(new OwnObject(topic, message, sender, broadcast.Payload)));

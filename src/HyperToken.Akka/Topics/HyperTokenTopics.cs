@@ -114,10 +114,10 @@ public sealed partial class HyperTokenTopics : ITopics
         return Peer.AskUnlessStoppedAsync(Actor, new RemoveSubscriber(from, new HostRef(subscriber)));
     }
 
-    private static AddSubscriber SubscriptionOf(Registration to, IActorRef subscriber)
+    private AddSubscriber SubscriptionOf(Registration to, IActorRef subscriber)
     {
         ArgumentNullException.ThrowIfNull(subscriber);
-        return new AddSubscriber(to, new HostRef(subscriber));
+        return Handle.Subscription(to, subscriber);
     }
 
     private static Registration Topic(string topic)

@@ -15,16 +15,30 @@ namespace HyperToken.Topics;
 internal sealed class RoutedPublication(TopicRoute route, string name, object message, IActorRef? sender, ReadOnlyMemory<byte> payload)
     : Publication<int>(TopicMessage.MessageType, payload)
 {
+    private bool _isAdmitted;
+
+    /// <summary>Whether its caller needs no number, so that the call may end before the object is routed.</summary>
+    public bool MayEndEarly { get; init; }
+
     /// <summary>Its broadcast, if the caller needs one whoever listens.</summary>
     public Publication? Broadcast { get; init; }
 
-    public RoutedObject Routed =>
-        new(route, name, Payload, new HostRef(new OwnObject(name, message, sender, Payload)), IsBroadcastAnyway: Broadcast is not null);
+    public RoutedObject Routed => new(route, name, Payload, _isAdmitted ? HostRef.None : Own, IsBroadcastAnyway: Broadcast is not null);
+
+    private HostRef Own => new(new OwnObject(name, message, sender, Payload));
 
     /// <summary>The number of nodes that get it, once it is routed.</summary>
     public int Receivers { get; set; }
 
     public override void Succeed(EnvelopeBody message, int sentTo) => Succeed();
+
+    /// <summary>Ends the call. This node's subscribers get the object now, and the other nodes when it is routed.</summary>
+    public void Admit(TopicsHandle topics)
+    {
+        _isAdmitted = true;
+        topics.TellOfOwn(new OwnObjectBroadcast(name, Own));
+        Succeed();
+    }
 
     public void Succeed() => Result.TrySetResult(Receivers);
 }

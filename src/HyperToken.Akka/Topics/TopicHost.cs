@@ -7,6 +7,7 @@ using HyperToken.Handlers;
 using HyperToken.Links;
 using HyperToken.Log;
 using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
@@ -34,6 +35,9 @@ internal sealed class TopicHost : ComponentHost
     private readonly TaskCompletionSource _overflowed = new();
     private readonly bool _hasFile;
     private readonly bool _hasSelectiveTopics;
+    private readonly Queue<Publication> _admitted = [];
+    private volatile RoutedAdmission? _admission;
+    private int _admittedBytes;
     private bool _hasMoreToRoute;
 
     /// <summary>
@@ -72,17 +76,20 @@ internal sealed class TopicHost : ComponentHost
         host.Outbox.Add(NodePart.Peer, peer);
         var actor = ComponentActor.Start(host, extension.System, $"topics-{self.Id.ShortId}", Dispatchers.DefaultDispatcherId);
         var writer = new TopicWriter((ExtendedActorSystem)extension.System);
-        return new TopicsHandle(actor, host._queue, host._deliverer.Reader, writer, host._overflowed.Task)
+        var handle = new TopicsHandle(actor, host._queue, host._deliverer.Reader, writer, host._overflowed.Task)
         {
             Feeders = host._feeders,
             Slow = host._slow,
         };
+        host._admission = new RoutedAdmission(handle);
+        return handle;
     }
 
     public override void OnStarted(IActorContext actor)
     {
         base.OnStarted(actor);
-        if (!_queue.TrySleep(actor.Self) || _hasSelectiveTopics)
+        _queue.TrySleep(actor.Self);
+        if (_queue.Count > 0 || _hasSelectiveTopics)
             _topics.Handle(new StartRouter(), Clock.Now);
     }
 
@@ -116,14 +123,14 @@ internal sealed class TopicHost : ComponentHost
         }
     }
 
-    public override void OnTurnQueued() => _objectsOfTurn = Math.Min(_queue.Count, MaxBatch);
+    public override void OnTurnQueued() => _objectsOfTurn = Math.Min(_admitted.Count + _queue.Count, MaxBatch);
 
     public override void Advance(Instant now)
     {
-        for (; _objectsOfTurn > 0 && _topics.HasRoom && _queue.TryTake(Actor.Self, out var next); _objectsOfTurn--)
-            Route((RoutedPublication)next, now);
+        for (; _objectsOfTurn > 0 && _topics.HasRoom && TakeNext() is { } next; _objectsOfTurn--)
+            Route(next, now);
 
-        _topics.ObjectsWait = _queue.Count > 0;
+        _topics.ObjectsWait = _admitted.Count + _queue.Count > 0;
         base.Advance(now);
         if (_topics.HasOverflowed)
             _overflowed.TrySetResult();
@@ -133,7 +140,10 @@ internal sealed class TopicHost : ComponentHost
             _queue.Pause(false);
 
         _queue.SetHeldBack(!_topics.HasRoom);
-        _hasMoreToRoute = !_queue.TrySleep(Actor.Self) && !_queue.IsPaused && _topics.HasRoom;
+        if (_admission is { } admission)
+            _queue.Open(admission, _topics.HasRoom ? SendBuffer.Capacity.Less(_admitted.Count, _admittedBytes) : PublishRoom.None);
+
+        _hasMoreToRoute = (!_queue.TrySleep(Actor.Self) || _admitted.Count > 0) && _topics.HasRoom;
     }
 
     public override void Signal(NodeSignal signal)
@@ -152,9 +162,33 @@ internal sealed class TopicHost : ComponentHost
         }
     }
 
-    public override void Close() => _queue.Close($"Peer {_context.Self.Id.ShortId} has stopped.");
+    public override void Close()
+    {
+        var reason = $"Peer {_context.Self.Id.ShortId} has stopped.";
+        _queue.Close(reason);
+        if (_admitted.Count + _queue.Count is > 0 and var unsent)
+            Extension.Limits.WarnOf(nameof(RoutedAdmission), $"{reason} {unsent} objects of selective topics were not sent.");
+    }
 
     protected override NodeSignal Report() => new TopicsReported(_context.Counters with { });
+
+    private RoutedPublication? TakeNext()
+    {
+        if (_admitted.Count == 0)
+        {
+            foreach (var publication in _queue.TakeAdmitted())
+            {
+                _admitted.Enqueue(publication);
+                _admittedBytes += publication.Payload.Length;
+            }
+        }
+
+        if (!_admitted.TryDequeue(out var next))
+            return _queue.TryTake(out next) ? (RoutedPublication)next : null;
+
+        _admittedBytes -= next.Payload.Length;
+        return (RoutedPublication)next;
+    }
 
     private void Route(RoutedPublication publication, Instant now)
     {

@@ -5,6 +5,7 @@ using HyperToken.Handlers;
 using HyperToken.Links.Sockets;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Wiring;
 using HyperToken.Publishing;
 
 namespace HyperToken.Topics;
@@ -18,6 +19,8 @@ namespace HyperToken.Topics;
 internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicReader Reader, TopicWriter Writer, Task Overflowed)
     : INoSerializationVerificationNeeded
 {
+    private volatile bool _hasHadSubscribers;
+
     public required ActorFeeders Feeders { get; init; }
 
     public GroupTypes GroupTypes { get; } = new();
@@ -30,6 +33,21 @@ internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicRe
     public static bool IsPrivate(Contact self, HyperTokenSettings settings) =>
         !self.IsSigned || settings.NetworkSecret is not null || settings.AllowedPeers.Count > 0
             || (self.IsDialable && !UrlDialler.Reaches(self.Address));
+
+    /// <summary>Makes the request that adds a plain subscriber.</summary>
+    public AddSubscriber Subscription(Registration to, object subscriber)
+    {
+        _hasHadSubscribers = true;
+        return new AddSubscriber(to, new HostRef(subscriber));
+    }
+
+    /// <summary>Hands this node's subscribers an object before its call ends, so that the caller's next request cannot overtake it.</summary>
+    public void TellOfOwn(NodeSignal echo)
+    {
+        // A node that only publishes need not wake the actor.
+        if (_hasHadSubscribers)
+            Actor.Tell(new NodeMessage(echo), ActorRefs.NoSender);
+    }
 
     public void Tell(TopicRequest request) => Actor.Tell(new NodeMessage(request), ActorRefs.Nobody);
 }

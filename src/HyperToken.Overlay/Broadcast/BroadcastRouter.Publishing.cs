@@ -23,25 +23,24 @@ public sealed partial class BroadcastRouter
     public bool IsWindowFull => UnderWay >= _window.Size || _large.Own.IsFull;
 
     /// <summary>
-    /// Whether the open pack takes more messages. It goes on filling while the window is full, so the busier the network, the more
-    /// messages share a signature.
+    /// What the send buffer still takes. One pack goes on filling while the window is full, so the busier the network, the more messages
+    /// share a signature.
     /// </summary>
-    internal bool HasRoom => UnderWay <= _window.Size && !_large.Own.IsFull;
+    internal PublishRoom Room => _large.Own.IsFull
+        ? PublishRoom.None
+        : (UnderWay < _window.Size ? SendBuffer.Capacity : new PublishRoom(Pack.MaxMessages, Pack.MaxBytes))
+            .Less(Unsent, _memory.Unsent?.Bytes ?? 0);
 
-    /// <summary>The number of messages in the open pack.</summary>
+    /// <summary>The number of messages in the send buffer.</summary>
     internal int Unsent => _memory.Unsent?.Count ?? 0;
 
-    /// <summary>The time from which the host should send the open pack. Every input may change it.</summary>
-    internal Instant PackDueAt(TimeSpan linger) =>
-        _memory.Unsent!.DueAt(UnderWay >= _window.Size, AwaitsAck, _tree.Timeouts.Lateness, linger);
+    /// <summary>The time from which the host should send the next pack. Every input may change it.</summary>
+    internal Instant PackDueAt(TimeSpan linger) => UnderWay < _window.Size ? _memory.Unsent!.DueAt(linger) : Instant.Never;
 
     /// <summary>Signs this peer's messages, or null if the peers know each other without signatures.</summary>
     internal MessageSigner? Signer { get; init; }
 
     private int UnderWay => _tree.Own.UnderWay + _uplink.UnderWay;
-
-    private bool AwaitsAck =>
-        _uplink.UnderWay > 0 || (_tree.Own.UnderWay > 0 && (!DelaysAcks || (_memory.Unsent!.IsPaced && !_tree.Own.IsLastAnswered)));
 
     /// <summary>Whether <see cref="BroadcastProgressed"/> signals will follow for a message of this peer, because it is large.</summary>
     public bool IsSending(in MessageId id) => _large.Own.Contains(id);
@@ -65,21 +64,18 @@ public sealed partial class BroadcastRouter
         return Publish(Seal([body], turn.Now), body.Origin, plan, reachLimit, first: null, turn);
     }
 
-    /// <summary>Adds a message of this peer to the open pack. Returns false if that has to be sent first.</summary>
-    internal bool TryPack(EnvelopeBody message)
+    /// <summary>Adds a message of this peer to the send buffer.</summary>
+    internal void Buffer(EnvelopeBody message)
     {
-        if (!(_memory.Unsent ??= new OpenPack()).TryAdd(message))
-            return false;
-
+        (_memory.Unsent ??= new SendBuffer()).Add(message);
         _counters.Published++;
-        return true;
     }
 
-    /// <summary>Sends the open pack, which must not be empty.</summary>
+    /// <summary>Sends the next pack of the send buffer, which must not be empty.</summary>
     /// <returns>The number of contacts that it was sent to.</returns>
     internal int SendPack(BroadcastPlan plan, Turn turn)
     {
-        var messages = _memory.Unsent!.Close(turn.Now);
+        var messages = _memory.Unsent!.Take(turn.Now);
         return Publish(Seal(messages, turn.Now), messages[0].Origin, plan, reachLimit: null, first: null, turn);
     }
 

@@ -69,8 +69,8 @@ public sealed partial class BroadcastRouter : IPeerFeature
     /// <inheritdoc cref="PeerSettings.DelaysAcks"/>
     internal bool DelaysAcks
     {
-        get => _tree.Acks is not null;
-        init => _tree.Acks = value ? new AckPolicy() : null;
+        get => _tree.DelaysAcks;
+        init => _tree.DelaysAcks = value;
     }
 
     /// <summary>The large messages of others of which some chunks are missing.</summary>

@@ -74,7 +74,7 @@ public sealed record PublishSettings
     public TimeSpan MaxWait { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The number of own messages that may be under way without being fully acknowledged, at least 1.</summary>
-    public int MaxUnacknowledged { get; init; } = 1024;
+    public int MaxUnacknowledged { get; init; } = 8192;
 
     /// <summary>The time that a leaving peer waits until its own last messages are acknowledged, not negative.</summary>
     public TimeSpan LeaveWait { get; init; } = TimeSpan.FromSeconds(3);

@@ -11,7 +11,7 @@ namespace HyperToken.Overlay.Log;
 /// </summary>
 /// <param name="self">The peer.</param>
 /// <param name="feed">The peer's broadcasts.</param>
-/// <param name="unsent">The peer's memory if the log has a file: its open pack follows the pace of the commits. Otherwise null.</param>
+/// <param name="unsent">The peer's memory if the log has a file: its packs follow the pace of the commits. Otherwise null.</param>
 /// <param name="output">Takes the signals for the log.</param>
 internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? unsent, INodeOutput output)
 {

@@ -200,7 +200,7 @@ public sealed class LocalPeer
         _pump.Release(now);
     }
 
-    /// <summary>Broadcasts a message as a live peer does: in a pack with others, if earlier ones are under way.</summary>
+    /// <summary>Broadcasts a message as a live peer does: in a pack with others, if the window is full.</summary>
     internal EnvelopeBody BroadcastPacked(string type, ReadOnlyMemory<byte> payload, Instant now)
     {
         _pump.Hold();
@@ -327,7 +327,7 @@ public sealed class LocalPeer
         public void Release(Instant now)
         {
             Run(now);
-            if (_peer.Peer.PackDueAt <= now)
+            while (_peer.Peer.PackDueAt <= now)
             {
                 _peer.Peer.SendPack(now, this);
                 Run(now);

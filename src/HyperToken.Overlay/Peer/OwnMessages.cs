@@ -1,29 +1,36 @@
 using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Chunks;
 using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Overlay.Peer;
 
-/// <summary>Creates the messages of one peer and numbers them.</summary>
+/// <summary>Creates the messages of one peer and numbers them. Any thread may create broadcasts.</summary>
 internal sealed class OwnMessages
 {
     private readonly PeerId _self;
     private readonly ulong _incarnation;
     private readonly int _maxPayloadBytes;
+    private readonly int _maxBufferedBytes;
 
     // Broadcasts and messages for one peer are numbered separately, so that a gap always means a missing broadcast.
     private ulong _sequence;
     private ulong _directSequence = EnvelopeBody.FirstDirectSequence - 1;
 
-    public OwnMessages(in PeerId self, ulong incarnation, int maxPayloadBytes)
+    public OwnMessages(in PeerId self, ulong incarnation, BroadcastSettings settings)
     {
         _self = self;
         _incarnation = incarnation;
-        _maxPayloadBytes = maxPayloadBytes;
+        _maxPayloadBytes = settings.MaxPayloadBytes;
+        _maxBufferedBytes = Math.Min(settings.MaxPayloadBytes, Math.Min(LargeMessages.MaxWholeBytes(settings), SendBuffer.Capacity.Bytes));
     }
 
     /// <summary>Returns the exception for a payload that is too long, or null.</summary>
     public static ArgumentException? RefusalOf(ReadOnlyMemory<byte> payload, int maxBytes) =>
         payload.Length > maxBytes ? new ArgumentException($"A payload can have at most {maxBytes} bytes, but this one has {payload.Length}.", nameof(payload)) : null;
+
+    /// <summary>Whether a broadcast is valid, and short enough for the send buffer.</summary>
+    public bool MayBuffer(string? type, ReadOnlyMemory<byte> payload) =>
+        type?.Length <= EnvelopeBody.MaxTypeLength && payload.Length <= _maxBufferedBytes;
 
     /// <summary>Creates the next message.</summary>
     /// <param name="type">The application's name for this type of message.</param>
@@ -40,7 +47,7 @@ internal sealed class OwnMessages
         if (type.Length > EnvelopeBody.MaxTypeLength)
             throw new ArgumentException($"A message type can have at most {EnvelopeBody.MaxTypeLength} characters, but this one has {type.Length}.", nameof(type));
 
-        var sequence = target is null ? ++_sequence : ++_directSequence;
+        var sequence = target is null ? Interlocked.Increment(ref _sequence) : ++_directSequence;
         return new EnvelopeBody(_self, _incarnation, sequence, now.Micros, type, payload, target, clientId);
     }
 }

@@ -13,8 +13,8 @@ public sealed partial class PeerComponent
     /// <summary>Nobody waits for the messages of a peer that is alone, such as a single relay. It signs them only to keep them for repair.</summary>
     private static readonly TimeSpan LingerAlone = TimeSpan.FromMilliseconds(250);
 
-    /// <inheritdoc cref="BroadcastRouter.HasRoom"/>
-    internal bool HasRoomToPack => _broadcasts.HasRoom;
+    /// <summary>Numbers the messages that <see cref="Buffer"/> takes.</summary>
+    internal OwnMessages Messages => _messages;
 
     /// <inheritdoc cref="BroadcastRouter.Unsent"/>
     internal int Unsent => _broadcasts.Unsent;
@@ -48,7 +48,7 @@ public sealed partial class PeerComponent
     public void Leave(Instant now, IPeerOutput output)
     {
         ArgumentNullException.ThrowIfNull(output);
-        SendPack(BeginTurn(now, output));
+        SendAllPacks(now, output);
         _signer?.SignAll(now, output);
         foreach (var contact in _neighbours.Linked)
             output.Send(contact, GoodbyeFrame.Instance);
@@ -106,7 +106,7 @@ public sealed partial class PeerComponent
         var turn = BeginTurn(now, output);
 
         // The receiver should get earlier broadcasts first, as far as their ways allow.
-        SendPack(turn);
+        SendAllPacks(turn);
         Sender.Send(body, turn);
         return body.Id;
     }
@@ -158,40 +158,48 @@ public sealed partial class PeerComponent
             Claims.Restore(claims, now);
     }
 
+    /// <summary>Returns how much more the host may broadcast now. This is the one rule of flow control, live and simulated.</summary>
+    internal PublishRoom RoomToPublish(PublishSettings limits) => _broadcasts.Room.AtMost(limits.MaxUnacknowledged - OwnUnacknowledged);
+
     /// <summary>
-    /// Broadcasts a message as a part of the open pack, unless it is too long for that. The host calls <see cref="SendPack(Instant, IPeerOutput)"/>
-    /// from <see cref="PackDueAt"/> on, when its links have room. It unpacks for peers whose hello lacks <see cref="LinkAbilities.Packs"/>.
+    /// Broadcasts a message through the send buffer, unless it is too long for that. The host calls <see cref="SendPack(Instant, IPeerOutput)"/> from
+    /// <see cref="PackDueAt"/> on, when its links have room. It unpacks for peers whose hello lacks <see cref="LinkAbilities.Packs"/>.
+    /// The payload must not change afterwards.
     /// </summary>
     /// <returns>The message with its number.</returns>
     /// <exception cref="ArgumentException">The type or the payload is too long.</exception>
     internal EnvelopeBody BroadcastPacked(string type, ReadOnlyMemory<byte> payload, string? clientId, Instant now, IPeerOutput output)
     {
         var message = _messages.Compose(type, payload, target: null, now, clientId);
-        if (!Pack.Fits(payload, clientId))
-        {
+        if (_messages.MayBuffer(type, payload))
+            Buffer(message);
+        else
             Publish(message, _strategy.Plan, reachLimit: null, BeginTurn(now, output));
-            return message;
-        }
-
-        while (!_broadcasts.TryPack(message))
-            SendPack(now, output);
 
         return message;
     }
 
-    /// <summary>Sends the open pack, if there is one.</summary>
+    /// <summary>The same for a message that the host has numbered, in this life of the peer or an earlier one.</summary>
+    internal void Buffer(EnvelopeBody message) => _broadcasts.Buffer(message);
+
+    /// <summary>Sends the next pack. The send buffer must not be empty.</summary>
     internal void SendPack(Instant now, IPeerOutput output) => SendPack(BeginTurn(now, output));
 
-    private void SendPack(Turn turn)
+    /// <summary>Empties the send buffer, whatever is under way.</summary>
+    internal void SendAllPacks(Instant now, IPeerOutput output) => SendAllPacks(BeginTurn(now, output));
+
+    private void SendPack(Turn turn) => Published(_broadcasts.SendPack(_strategy.Plan, turn), turn);
+
+    private void SendAllPacks(Turn turn)
     {
-        if (Unsent > 0)
-            Published(_broadcasts.SendPack(_strategy.Plan, turn), turn);
+        while (Unsent > 0)
+            SendPack(turn);
     }
 
     private (MessageId Id, int SentTo) Publish(EnvelopeBody body, BroadcastPlan plan, TimeSpan? reachLimit, Turn turn)
     {
-        // The numbers within a pack have no gaps.
-        SendPack(turn);
+        // Earlier messages go first, or receivers would have to hold this one back.
+        SendAllPacks(turn);
         Published(_broadcasts.Publish(body, plan, reachLimit, turn), turn);
         return (body.Id, LastSentTo);
     }

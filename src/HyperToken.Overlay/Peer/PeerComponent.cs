@@ -54,7 +54,7 @@ public sealed partial class PeerComponent
         ArgumentNullException.ThrowIfNull(self);
         ArgumentNullException.ThrowIfNull(settings);
         _settings = settings;
-        _messages = new OwnMessages(self.Id, incarnation, settings.Broadcast.MaxPayloadBytes);
+        _messages = new OwnMessages(self.Id, incarnation, settings.Broadcast);
         seen ??= new SeenCache(settings.Broadcast.SeenWindow, settings.Broadcast.SeenCapacity);
         _neighbours = new PeerNeighbours(NeighbourSnapshot.Empty(self.Id, settings.Kademlia.K));
         memory ??= new MessageMemory(settings.Broadcast.Repair);
@@ -168,11 +168,11 @@ public sealed partial class PeerComponent
         AdvanceFeatures(turn);
     }
 
-    /// <summary>Ends the open pack of a peer that is alone: its first neighbour should not get what was said before its time.</summary>
+    /// <summary>Empties the send buffer of a peer that is alone: its first neighbour should not get what was said before its time.</summary>
     internal void BeforeLinkOpens(Instant now, IPeerOutput output)
     {
         if (IsAlone)
-            SendPack(now, output);
+            SendAllPacks(now, output);
     }
 
     /// <summary>Begins a turn that may move the features' deadlines.</summary>

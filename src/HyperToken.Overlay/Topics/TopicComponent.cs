@@ -108,7 +108,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
             return (0, null);
 
         var (others, needsBroadcast) = _router.Publish(routed.Name, routed.Payload, routed.IsBroadcastAnyway);
-        var isHeardHere = DeliverOwn(routed, _subscribers.Of(routed.Name, isAtOnce: null));
+        var isHeardHere = routed.Object != HostRef.None && DeliverOwn(routed, _subscribers.Of(routed.Name, isAtOnce: null));
         return (others + (isHeardHere || needsBroadcast ? 1 : 0), needsBroadcast ? BroadcastOf(routed.Payload) : null);
     }
 
@@ -283,7 +283,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
 /// <param name="Route">Chooses its receivers.</param>
 /// <param name="Name">The topic, or the name of the actors.</param>
 /// <param name="Payload">The object for other nodes.</param>
-/// <param name="Object">The object for this node's subscribers.</param>
+/// <param name="Object">The object for this node's subscribers, or none if they have it already.</param>
 /// <param name="IsBroadcastAnyway">Whether the caller needs a broadcast even if no log listens.</param>
 internal readonly record struct RoutedObject(
     TopicRoute Route, string Name, ReadOnlyMemory<byte> Payload, HostRef Object, bool IsBroadcastAnyway);

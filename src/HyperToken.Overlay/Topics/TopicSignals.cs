@@ -10,7 +10,7 @@ namespace HyperToken.Overlay.Topics;
 /// <summary>The broadcasts that one turn of the peer has brought, whatever they carry.</summary>
 internal sealed record BroadcastsHeard(List<EnvelopeBody> Messages) : NodeSignal;
 
-/// <summary>The peer has broadcast an object of this node, so the node's own subscribers get it now.</summary>
+/// <summary>An object of this node is on its way, so the node's own subscribers get it now.</summary>
 internal sealed record OwnObjectBroadcast(string Topic, HostRef Object) : NodeSignal;
 
 internal sealed record PacketArrived(PeerId From, SessionPacket Packet) : NodeSignal;

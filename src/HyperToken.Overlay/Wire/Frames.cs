@@ -52,7 +52,10 @@ internal enum LinkAbilities : ulong
     /// <summary>Operators' requests about subscriptions. Other peers are not asked.</summary>
     Steering = 16,
 
-    All = Packs | Log | Sessions | HandOver | Steering,
+    /// <summary>Acknowledgements that wait for other frames. Other peers hold their next pack back until they have one.</summary>
+    LateAcks = 32,
+
+    All = Packs | Log | Sessions | HandOver | Steering | LateAcks,
 }
 
 /// <summary>A packet between the topics of two peers. Only peers with <see cref="LinkAbilities.Sessions"/> know it.</summary>

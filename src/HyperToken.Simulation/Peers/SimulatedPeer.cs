@@ -369,7 +369,7 @@ internal sealed partial class SimulatedPeer : IPeerOutput
             Publish(number, now);
     }
 
-    private FanOutLoad Load => new(Links: 0, FullLinks: 0, _peer!.Peer.OwnUnacknowledged) { IsWindowFull = !_peer.Peer.HasRoomToPack };
+    private FanOutLoad Load => new(Links: 0, FullLinks: 0) { IsWindowFull = !_peer!.Peer.RoomToPublish(Patient).IsLeft };
 
     private void Publish(int number, Instant now)
     {

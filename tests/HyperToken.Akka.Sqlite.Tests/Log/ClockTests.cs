@@ -13,7 +13,7 @@ public sealed class ClockTests : LogPeerTest
     public async Task A_peer_whose_clock_was_three_days_behind_at_its_start_should_keep_its_messages_over_a_restart()
     {
         string[] texts = [.. Enumerable.Range(1, 20).Select(number => $"{number}")];
-        Actors.HyperToken().Clock.Calendar = new LateClock();
+        Actors.HyperToken().Clock.Calendar = new LateClock(TimeSpan.FromDays(3));
         var peer = await StartAsync("log");
         Actors.HyperToken().Clock.Calendar = TimeProvider.System;
         await PublishAsync(peer, texts);
@@ -140,10 +140,5 @@ public sealed class ClockTests : LogPeerTest
             log.Write(Nothing, Second(from + (60 * minute)));
 
         return from + (60 * minutes);
-    }
-
-    private sealed class LateClock : TimeProvider
-    {
-        public override DateTimeOffset GetUtcNow() => base.GetUtcNow().AddDays(-3);
     }
 }

@@ -80,4 +80,9 @@ public abstract class LogPeerTest : LogFileTest, IAsyncLifetime
 
     protected Task UntilKeptAsync(string file, params string[] texts) =>
         Patience.UntilAsync(async () => texts.SequenceEqual(await KeptInAsync(file)), $"the file '{file}' has all messages");
+
+    protected sealed class LateClock(TimeSpan behind) : TimeProvider
+    {
+        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() - behind;
+    }
 }

@@ -51,12 +51,15 @@ public sealed class ReplayTests : LogPeerTest
     [Fact]
     public async Task A_late_joiner_without_a_file_should_start_at_the_beginning_or_at_a_time()
     {
-        await ArchiveAsync("archive", "one", "two", "three");
-        var times = new List<DateTime>();
-        await new LogFileView(PathOf("archive"), DateTimeOffset.UnixEpoch, (_, at) => times.Add(at), Warnings.Add).ReadAsync(follows: false, default);
+        // Peers tell each other ages, which are off by a message's way. So the time lies far from every message.
+        var clock = Actors.HyperToken().Clock;
+        clock.Calendar = new LateClock(TimeSpan.FromHours(2));
+        await ArchiveAsync("archive", "one");
+        clock.Calendar = TimeProvider.System;
+        await ArchiveAsync("archive", "two", "three");
 
         var late = await StartAsync(file: null, await StartAsync("archive"));
-        await ExpectAsync(await SubscribeAsync(late, SubscriptionStart.At(times[1]), "recent"), "two", "three");
+        await ExpectAsync(await SubscribeAsync(late, SubscriptionStart.At(DateTimeOffset.UtcNow.AddHours(-1)), "recent"), "two", "three");
         await ExpectAsync(await SubscribeAsync(late, SubscriptionStart.Beginning, "all"), "one", "two", "three");
     }
 

@@ -86,14 +86,12 @@ internal sealed class FrameWriter
 
     private async ValueTask<bool> WriteAllAsync(IReadOnlyList<EncodedFrame> frames, LinkCloseReason? lastWord)
     {
-        var unflushed = 0;
         for (var i = 0; i < frames.Count; i++)
         {
             var frame = frames[i];
-            unflushed += LengthBytes + frame.Length;
 
-            // Each flush is a message of the connection, so a pack goes in one piece.
-            if (unflushed <= _flushBytes || frame.Envelope?.IsPack == true)
+            // Each flush is a message of the connection, so a batch goes in one piece.
+            if (frame.Length <= _flushBytes || frame.Envelope?.IsPack == true)
             {
                 WriteWhole(frame);
             }
@@ -102,8 +100,6 @@ internal sealed class FrameWriter
                 WriteLength(frame.Length);
                 if (!await WritePiecesAsync(frame.Head).ConfigureAwait(false) || !await WritePiecesAsync(frame.Tail).ConfigureAwait(false))
                     return false;
-
-                unflushed = 0;
             }
 
             Volatile.Write(ref _frames, _frames + 1);

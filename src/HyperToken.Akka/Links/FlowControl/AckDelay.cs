@@ -1,5 +1,5 @@
 using HyperToken.Overlay;
-using HyperToken.Overlay.Broadcast.Packs;
+using HyperToken.Overlay.Broadcast;
 
 namespace HyperToken.Links;
 

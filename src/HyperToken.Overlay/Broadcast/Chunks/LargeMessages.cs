@@ -33,10 +33,13 @@ internal sealed class LargeMessages
     /// <summary>The chunks that this peer is sending.</summary>
     public OwnChunks Own { get; } = new();
 
+    /// <summary>The length up to which a payload is never cut.</summary>
+    public static int MaxWholeBytes(BroadcastSettings settings) => Math.Max(settings.MaxWholeBytes, Chunk.MaxBytes);
+
     /// <summary>Cuts a message of this peer, unless it travels whole.</summary>
     public bool TryCut(EnvelopeBody whole, BroadcastPlan plan, TimeSpan? reachLimit, Turn turn)
     {
-        if (whole.Payload.Length <= Math.Max(_settings.MaxWholeBytes, Chunk.MaxBytes) || IsWantedWhole(whole, turn.Neighbours))
+        if (whole.Payload.Length <= MaxWholeBytes(_settings) || IsWantedWhole(whole, turn.Neighbours))
             return false;
 
         _memory.TryComplete(whole, turn.Now, copy: null);

@@ -78,7 +78,7 @@ public sealed class MessageMemory
     internal SignatureChecks? Signatures { get; set; }
 
     /// <summary>The peer's own messages that have not left yet, or null before the first. They are here to outlive a crash of the peer.</summary>
-    internal OpenPack? Unsent { get; set; }
+    internal SendBuffer? Unsent { get; set; }
 
     /// <summary>Collects each newly kept message for the peer's log, or null while that does not run.</summary>
     internal List<HeldMessage>? Fresh { get; set; }

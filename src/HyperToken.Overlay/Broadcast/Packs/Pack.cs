@@ -26,7 +26,11 @@ internal static class Pack
     private static readonly ConditionalWeakTable<Envelope, WeakReference<(MessageId Id, byte[] Bytes)[]>> Unpacked = [];
 
     /// <summary>Whether a message is short enough to share an envelope.</summary>
-    public static bool Fits(ReadOnlyMemory<byte> payload, string? clientId) => payload.Length + (clientId?.Length ?? 0) <= MaxMessageBytes;
+    public static bool Fits(EnvelopeBody message) => message.Payload.Length + (message.ClientId?.Length ?? 0) <= MaxMessageBytes;
+
+    /// <summary>Whether two messages of one origin can be neighbours in a pack.</summary>
+    public static bool MayFollow(EnvelopeBody message, EnvelopeBody before) =>
+        message.Sequence == before.Sequence + 1 && message.Incarnation == before.Incarnation && Fits(message) && Fits(before);
 
     /// <summary>Builds the hash tree whose root the origin signs.</summary>
     public static HashTree TreeOf(ReadOnlySpan<EnvelopeBody> messages)
@@ -34,10 +38,13 @@ internal static class Pack
         var hashes = new byte[messages.Length * HashTree.HashBytes];
         for (var i = 0; i < messages.Length; i++)
         {
-            var length = EnvelopeCodec.LengthOfBody(messages[i]);
+            // A pack has one time for all its messages.
+            var created = messages[0].CreatedMicros;
+            var message = messages[i].CreatedMicros == created ? messages[i] : messages[i] with { CreatedMicros = created };
+            var length = EnvelopeCodec.LengthOfBody(message);
             var encoded = ArrayPool<byte>.Shared.Rent(length);
-            EnvelopeCodec.WriteBody(messages[i], encoded);
-            MessageProof.HashOf(messages[i], encoded.AsSpan(0, length), hashes.AsSpan(i * HashTree.HashBytes));
+            EnvelopeCodec.WriteBody(message, encoded);
+            MessageProof.HashOf(message, encoded.AsSpan(0, length), hashes.AsSpan(i * HashTree.HashBytes));
             ArrayPool<byte>.Shared.Return(encoded);
         }
 

@@ -26,7 +26,7 @@ internal static class PackCodec
     /// <param name="before">The message before it, or null for the first.</param>
     public static int LengthOf(EnvelopeBody message, EnvelopeBody? before) => ProtobufWriter.LengthOfContent(LengthOfFields(message, before));
 
-    /// <summary>Encodes consecutive messages that have the same origin and time.</summary>
+    /// <summary>Encodes consecutive messages of one origin. All get the time of the first.</summary>
     public static byte[] Encode(ReadOnlySpan<EnvelopeBody> messages, MessageProof? proof)
     {
         var length = EnvelopeCodec.LengthOfHead(messages[0]);

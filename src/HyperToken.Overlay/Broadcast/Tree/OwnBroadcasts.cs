@@ -7,7 +7,6 @@ internal sealed class OwnBroadcasts
 {
     private readonly PublishWindow _window;
     private readonly OwnChunks _chunks;
-    private TreeMessage? _last;
 
     public OwnBroadcasts(PublishWindow window, OwnChunks chunks)
     {
@@ -21,13 +20,9 @@ internal sealed class OwnBroadcasts
     /// <summary>The number of envelopes whose acknowledgements the next one may have to wait for.</summary>
     public int UnderWay { get; private set; }
 
-    /// <summary>Whether any receiver has acknowledged the latest envelope.</summary>
-    public bool IsLastAnswered => _last is null || _last.Open < _last.Regions.Count;
-
     /// <summary>Records that this peer has published a message. The next one does not wait for chunks of large messages.</summary>
     public void Published(TreeMessage message)
     {
-        _last = message;
         message.IsOwnUnacknowledged = true;
         message.IsOwnUnderWay = !message.Held.IsChunk;
         Unacknowledged += message.Held.Count;
@@ -55,7 +50,6 @@ internal sealed class OwnBroadcasts
         if (!message.IsOwnUnacknowledged)
             return;
 
-        _last = _last == message ? null : _last;
         message.IsOwnUnacknowledged = false;
         Unacknowledged -= message.Held.Count;
         _chunks.OnHandedOver(message.Held, now);

@@ -39,7 +39,7 @@ internal sealed partial class TreeBroadcasts
 
         // Measure late acknowledgements too, so that time-outs grow if all answers are slow.
         if (task is { IsFirstTry: true, IsTimed: true, Phase: RegionPhase.Sent or RegionPhase.Offered } && task.Delegate?.Id == from.Id)
-            _failover.Measured(from, turn.Now - task.SentAt, turn, mayHaveWaited: Acks is not null);
+            _failover.Measured(from, turn.Now - task.SentAt, turn, mayHaveWaited: DelaysAcks);
 
         if (task.Message.Header.WantsReach && ack.Reached is null)
         {

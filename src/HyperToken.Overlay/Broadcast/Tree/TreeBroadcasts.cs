@@ -61,8 +61,8 @@ internal sealed partial class TreeBroadcasts
     /// <summary>The messages of this peer that others have yet to acknowledge.</summary>
     public OwnBroadcasts Own { get; }
 
-    /// <summary>Lets acknowledgements wait, here and at the neighbours. Null if none does.</summary>
-    public AckPolicy? Acks { get; set; }
+    /// <summary>Whether acknowledgements may wait, here and at the neighbours.</summary>
+    public bool DelaysAcks { get; set; }
 
     /// <summary>Publishes a message of this peer.</summary>
     /// <param name="held">The message.</param>
@@ -108,7 +108,7 @@ internal sealed partial class TreeBroadcasts
     {
         // Acknowledge before forwarding, because the sender measures the round trip.
         if (!header.WantsReach)
-            Acknowledge(from, header.Id, header.Height, reached: 1, turn, Acks?.MayWait(held, origin, from, turn.Neighbours.Table, turn.Now) == true);
+            Acknowledge(from, header.Id, header.Height, reached: 1, turn, DelaysAcks && !held.IsChunk && from.Mode != ContactMode.Leaf);
 
         if (header.TimeToLive == 0)
             _counters.Expired += held.Count;
