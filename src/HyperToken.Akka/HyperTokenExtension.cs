@@ -123,9 +123,8 @@ public sealed class HyperTokenExtension : IExtension
             : Contact.Sign(
                 keys, address ?? Contact.NoAddress, address is null ? ContactMode.Leaf : ContactMode.Server, AbilitiesOf(settings), PeerMemory.NextByClock);
 
-        var delaysAcks = options.DelaysAcks && AckPolicy.Suits(settings.Publish);
-        settings = settings with { Peer = settings.Peer.For(contact) with { DelaysAcks = delaysAcks, HasLogFile = settings.Log.Path is not null } };
-        var log = new LogHandle(this, contact, settings, options.Cluster);
+        settings = SettingsOf(contact, settings, options);
+        var log = new LogHandle(this, contact, keys, settings, options.Cluster);
         var memory = new PeerMemory(contact, settings, new NodeParts(this, log))
         {
             Authentication = keys is null ? null : new PeerAuthentication(keys, settings),
@@ -181,6 +180,23 @@ public sealed class HyperTokenExtension : IExtension
         var reachable = Peers.Owners.OfType<HyperTokenPeer>().Where(peer => peer is { Keys: not null, IsPrivate: false }).ToArray();
         return reachable.Length < 2 ? reachable.FirstOrDefault()
             : throw new InvalidOperationException($"{System.Name} runs {reachable.Length} peers, so the web application has to name the one it serves: MapHyperTokenOverlay, MapHyperTokenRelay.");
+    }
+
+    /// <summary>Adjusts the settings to where a peer runs.</summary>
+    private static HyperTokenSettings SettingsOf(Contact self, HyperTokenSettings settings, PeerOptions options)
+    {
+        var isInClosedCluster = options.Cluster?.Self == self.Address && settings.Peer.Signatures == SignaturePolicy.On
+            && settings is { NetworkSecret: null, AllowedPeers.Count: 0 };
+        return settings with
+        {
+            Link = settings.Link with { IsInClosedCluster = isInClosedCluster },
+            Peer = settings.Peer.For(self) with
+            {
+                DelaysAcks = options.DelaysAcks && AckPolicy.Suits(settings.Publish),
+                HasLogFile = settings.Log.Path is not null,
+                IsInClosedCluster = isInClosedCluster,
+            },
+        };
     }
 
     /// <summary>Others refuse unsigned messages of a peer that says that it signs.</summary>

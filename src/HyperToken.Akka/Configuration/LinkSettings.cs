@@ -27,6 +27,9 @@ public sealed record LinkSettings
     /// <summary>Bytes a pipe holds before its writer waits.</summary>
     public required int PipeBytes { get; init; }
 
+    /// <inheritdoc cref="Overlay.Peer.PeerSettings.IsInClosedCluster"/>
+    internal bool IsInClosedCluster { get; init; }
+
     /// <summary>Frames of one link in its peer's mailbox at most; then nothing more is read. 1 to 1,000,000.</summary>
     public required int InFlightFrames { get; init; }
 

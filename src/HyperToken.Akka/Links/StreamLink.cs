@@ -58,7 +58,8 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         _said = self.Contact;
         _ackDelay = channel.Trust == LinkTrust.Cluster ? new AckDelay(WakeWriter, TimeProvider.System) : null;
         _keepAlive = channel.SignsOfLife is null ? null : new KeepAlive();
-        _queue.Add(FrameCodec.Encode(new HelloFrame(_said) { Abilities = LinkAbilities.All }));
+        var abilities = LinkAbilities.All | (settings.IsInClosedCluster ? LinkAbilities.ClosedCluster : LinkAbilities.None);
+        _queue.Add(FrameCodec.Encode(new HelloFrame(_said) { Abilities = abilities }));
     }
 
     public bool IsDialled { get; }

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using HyperToken.Components;
 using HyperToken.Configuration;
+using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Wiring;
@@ -12,7 +13,7 @@ namespace HyperToken.Log;
 /// <summary>
 /// Opens a peer's log file and starts the log's actor, which owns the file from then on. Any thread may read its properties.
 /// </summary>
-internal sealed class LogHandle(HyperTokenExtension extension, Contact self, HyperTokenSettings settings, ICluster? cluster)
+internal sealed class LogHandle(HyperTokenExtension extension, Contact self, KeyPair? keys, HyperTokenSettings settings, ICluster? cluster)
 {
     /// <summary>A commit blocks until the disk has it, so a log with a file gets a thread of its own.</summary>
     private const string FileDispatcher = "akka.io.pinned-dispatcher";
@@ -80,5 +81,6 @@ internal sealed class LogHandle(HyperTokenExtension extension, Contact self, Hyp
             Now = extension.Clock.Now + Offset,
             StartedAt = _startedAt + Offset,
             IsPrivate = TopicsHandle.IsPrivate(self, settings),
+            Signer = keys is null ? null : new MessageSigner(keys),
         });
 }

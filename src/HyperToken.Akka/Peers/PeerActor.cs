@@ -113,6 +113,7 @@ internal sealed partial class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             case LinkUp up:
                 _peer.BeforeLinkOpens(_now, this);
                 _links.OnLinkUp(up.Link, _now);
+                _peer.OnLinkUp(up.Link.Remote, up.Link.Trust, up.Link.Abilities, _now, this);
                 break;
             case LinkDown down:
                 _links.OnLinkDown(down.Link, down.Reason);

@@ -37,9 +37,6 @@ public sealed partial class BroadcastRouter
     /// <summary>The time from which the host should send the next pack. Every input may change it.</summary>
     internal Instant PackDueAt(TimeSpan linger) => UnderWay < _window.Size ? _memory.Unsent!.DueAt(linger) : Instant.Never;
 
-    /// <summary>Signs this peer's messages, or null if the peers know each other without signatures.</summary>
-    internal MessageSigner? Signer { get; init; }
-
     private int UnderWay => _tree.Own.UnderWay + _uplink.UnderWay;
 
     /// <summary>Whether <see cref="BroadcastProgressed"/> signals will follow for a message of this peer, because it is large.</summary>
@@ -61,7 +58,7 @@ public sealed partial class BroadcastRouter
         if (_large.TryCut(body, plan, reachLimit, turn))
             return Math.Min(PublishChunks(turn), Math.Max(1, turn.Neighbours.Table.Count));
 
-        return Publish(Seal([body], turn.Now), body.Origin, plan, reachLimit, first: null, turn);
+        return Publish(Seal([body], turn), body.Origin, plan, reachLimit, first: null, turn);
     }
 
     /// <summary>Adds a message of this peer to the send buffer.</summary>
@@ -76,7 +73,7 @@ public sealed partial class BroadcastRouter
     internal int SendPack(BroadcastPlan plan, Turn turn)
     {
         var messages = _memory.Unsent!.Take(turn.Now);
-        return Publish(Seal(messages, turn.Now), messages[0].Origin, plan, reachLimit: null, first: null, turn);
+        return Publish(Seal(messages, turn), messages[0].Origin, plan, reachLimit: null, first: null, turn);
     }
 
     /// <summary>Sends the next chunks of this peer's large messages, as many as may be under way.</summary>
@@ -86,7 +83,7 @@ public sealed partial class BroadcastRouter
         var sentTo = 0;
         while (_large.Own.TryNext(out var chunk, out var message))
         {
-            var held = Seal([chunk], turn.Now);
+            var held = Seal([chunk], turn);
 
             // This peer spreads the last chunk itself if the application wants to know how many peers it reaches.
             var reachLimit = message.IsSent ? message.ReachLimit : null;
@@ -138,6 +135,17 @@ public sealed partial class BroadcastRouter
         }
     }
 
-    private HeldMessage Seal(EnvelopeBody[] messages, Instant now) =>
-        _memory.HoldOwn(Envelope.Seal(messages, Signer?.Prove(messages)), messages, now);
+    /// <summary>
+    /// A log may keep messages for peers that come after their origin has gone, so they are signed once it runs. So are chunks: all of a
+    /// message share one signature.
+    /// </summary>
+    private HeldMessage Seal(EnvelopeBody[] messages, Turn turn)
+    {
+        var staysUnsigned = _memory.Fresh is null && messages[0].Chunk is null && _memory.Cluster?.IsAmongMembers(turn.Neighbours) == true;
+        var held = _memory.HoldOwn(Envelope.Seal(messages, staysUnsigned ? null : _memory.Signer?.Prove(messages)), messages, turn.Now);
+        if (staysUnsigned)
+            held.Form = MessageForm.OwnUnsigned;
+
+        return held;
+    }
 }

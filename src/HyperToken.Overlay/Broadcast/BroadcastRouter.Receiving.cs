@@ -30,8 +30,8 @@ public sealed partial class BroadcastRouter
             return Refuse(count: 1, isSendersFault: SignatureChecks.IsToBlame(from));
 
         // Check before remembering: a forged message would block the real one.
-        var isUnchecked = _memory.Signatures?.MayPostpone(from, messages[0], trust, _random) == true;
-        if (!isUnchecked && _memory.Signatures?.Check(from, envelope, messages) is { } verdict and not SignatureVerdict.Accepted)
+        var form = FormWithoutCheck(from, messages[0], trust);
+        if (form is null && _memory.Signatures?.Check(from, envelope, messages) is { } verdict and not SignatureVerdict.Accepted)
             return RefuseUnproven(from, envelope, messages, verdict, turn);
 
         var isTooLong = IsAnyTooLong(messages);
@@ -44,11 +44,22 @@ public sealed partial class BroadcastRouter
         if (messages[0].Chunk is not null && !_large.Accepts(messages[0]))
             return Refuse(count: 1, isSendersFault: false);
 
-        return Accept(from, frame, messages, isUnchecked, turn);
+        return Accept(from, frame, messages, form, turn);
+    }
+
+    /// <summary>Returns the form in which a message is kept if its link vouches for it, or null if it has to be checked now.</summary>
+    private MessageForm? FormWithoutCheck(Contact from, EnvelopeBody message, LinkTrust trust)
+    {
+        if (_memory.Signatures is not { } signatures || message.Chunk is not null)
+            return null;
+        if (trust == LinkTrust.Cluster && _memory.Cluster?.Includes(from.Id) == true)
+            return message.Proof is null && (message.Origin == from.Id || signatures.Signs(message)) ? MessageForm.Unsigned : MessageForm.Whole;
+
+        return signatures.MayPostpone(from, message, trust, _random) ? MessageForm.Unchecked : null;
     }
 
     /// <summary>Keeps, delivers and forwards the messages of a valid envelope, if they are new.</summary>
-    private ReceiveOutcome Accept(Contact from, BroadcastFrame frame, EnvelopeBody[] messages, bool isUnchecked, Turn turn)
+    private ReceiveOutcome Accept(Contact from, BroadcastFrame frame, EnvelopeBody[] messages, MessageForm? form, Turn turn)
     {
         var (header, first) = (frame.Header, messages[0]);
         var verdict = _memory.TryHold(frame.Envelope, messages, turn.Now, out var held, AgeIn(header));
@@ -65,9 +76,7 @@ public sealed partial class BroadcastRouter
         }
 
         held.Hops = header.Hops;
-        if (isUnchecked)
-            held.Form = MessageForm.Unchecked;
-
+        held.Form = form ?? held.Form;
         foreach (var message in messages)
             Deliver(message, header, turn);
 

@@ -211,8 +211,9 @@ internal sealed class LogComponent : INodeComponent
 
         foreach (var (entry, form) in news.Envelopes)
         {
-            entry.IsUnchecked = form == MessageForm.Unchecked;
-            if (form is MessageForm.Whole or MessageForm.Unchecked && (_file is null || MayPassOn(entry)))
+            (entry.IsUnchecked, entry.IsOwnUnsigned) = (form == MessageForm.Unchecked, form == MessageForm.OwnUnsigned);
+            entry.IsVouchedFor = form is MessageForm.Unsigned or MessageForm.OwnUnsigned;
+            if ((entry.IsVouchedFor || form is MessageForm.Whole or MessageForm.Unchecked) && (_file is null || MayPassOn(entry)))
                 OnBroadcast(entry);
             else if (form == MessageForm.Chunk && _chunks.Add(entry) is { } whole)
                 OnBroadcast(whole);
@@ -277,9 +278,12 @@ internal sealed class LogComponent : INodeComponent
             _context.Signal(new LogHandedOver());
     }
 
-    /// <summary>Whether the file or another peer may get an entry. This checks its signature if that was postponed.</summary>
+    /// <summary>Whether the file or another peer may get an entry. This checks or makes its signature if that was postponed.</summary>
     private bool MayPassOn(LogEntry entry)
     {
+        if (entry.IsOwnUnsigned)
+            (entry.SignedLate, entry.IsOwnUnsigned) = (_context.Signer!.SignLate(entry.Envelopes().Single()).Bytes, false);
+
         entry.IsUnchecked = entry.IsUnchecked && !entry.Envelopes().All(envelope => _signatures!.IsGenuine(envelope, envelope.OpenAll()));
         _context.Counters.Refused += entry.IsUnchecked ? 1 : 0;
         return !entry.IsUnchecked;

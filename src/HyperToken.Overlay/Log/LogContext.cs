@@ -32,6 +32,9 @@ internal sealed record LogContext(Contact Self, string Member, LogSettings Setti
     /// <summary>Whether strangers cannot join the network. Only then does it keep the cursors of groups for peers outside a cluster.</summary>
     public bool IsPrivate { get; init; }
 
+    /// <summary>Signs what the peer has published in a closed cluster without a signature.</summary>
+    public MessageSigner? Signer { get; init; }
+
     public LogCounters Counters { get; } = new();
 
     public bool ChecksSignatures => Self.IsSigned && Peer.Signatures != SignaturePolicy.Off;

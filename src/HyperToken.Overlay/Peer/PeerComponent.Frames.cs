@@ -73,6 +73,9 @@ public sealed partial class PeerComponent
             case RegisterFrame or RegisteredFrame or DetachFrame or AnnounceFrame or InviteFrame or CandidateFrame or ConfirmFrame when _strategy.HasRole:
                 turn.Signal(new RoleFrameReceived(from, frame));
                 break;
+            case HelloFrame:
+                _cluster?.Exclude(from.Id);
+                break;
             case GoodbyeFrame:
                 turn.Signal(new ContactFailed(from, Refused: true));
                 break;

@@ -56,6 +56,9 @@ internal enum LinkAbilities : ulong
     LateAcks = 32,
 
     All = Packs | Log | Sessions | HandOver | Steering | LateAcks,
+
+    /// <summary>Broadcasts without a signature, from other members of a closed cluster. It depends on settings, so it is not in <see cref="All"/>.</summary>
+    ClosedCluster = 64,
 }
 
 /// <summary>A packet between the topics of two peers. Only peers with <see cref="LinkAbilities.Sessions"/> know it.</summary>

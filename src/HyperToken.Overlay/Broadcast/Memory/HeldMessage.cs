@@ -22,7 +22,7 @@ public sealed class HeldMessage
     public MessageId Id => Envelope.Id;
 
     /// <summary>The encoded message.</summary>
-    public Envelope Envelope { get; }
+    public Envelope Envelope { get; internal set; }
 
     /// <summary>The message's stream.</summary>
     public StreamId Stream => Envelope.Stream;
@@ -41,6 +41,9 @@ public sealed class HeldMessage
 
     /// <summary>Whether the message is a part of a large one.</summary>
     internal bool IsChunk => Form is MessageForm.Chunk or MessageForm.Parity;
+
+    /// <summary>Whether the envelope has whole messages that applications and logs may get.</summary>
+    internal bool IsWhole => Form is MessageForm.Whole or MessageForm.Unchecked or MessageForm.Unsigned or MessageForm.OwnUnsigned;
 
     /// <summary>The id under which the application knows the message: that of the whole one, if this is a chunk.</summary>
     internal MessageId WholeId => IsChunk && Envelope.TryOpen(out var chunk) ? chunk.WholeId : Id;
@@ -65,12 +68,13 @@ public sealed class HeldMessage
     /// <summary>Tree plan: the state of forwarding, or null if nothing is left to do.</summary>
     internal object? Work { get; set; }
 
-    /// <summary>Whether a contact with these abilities gets the message. A large one goes to it either in chunks or whole.</summary>
-    internal bool IsFor(PlanSet abilities) => Form switch
+    /// <summary>Whether a contact gets the message. A large one goes to it either in chunks or whole.</summary>
+    internal bool IsFor(Recipient contact) => Form switch
     {
-        MessageForm.Chunk => (abilities & PlanSet.Chunks) != 0,
-        MessageForm.Parity => (abilities & PlanSet.Parity) != 0,
-        MessageForm.Copy => (abilities & PlanSet.Chunks) == 0,
+        MessageForm.Unsigned => contact.TakesUnsigned,
+        MessageForm.Chunk => (contact.Plans & PlanSet.Chunks) != 0,
+        MessageForm.Parity => (contact.Plans & PlanSet.Parity) != 0,
+        MessageForm.Copy => (contact.Plans & PlanSet.Chunks) == 0,
         MessageForm.Forged => false,
         _ => true,
     };
@@ -114,4 +118,16 @@ internal enum MessageForm : byte
 
     /// <summary>That check has failed. Others would take this peer for the forger, so they do not get it.</summary>
     Forged,
+
+    /// <summary>It came whole from a member of a closed cluster, without a signature. Only other members get it from this peer.</summary>
+    Unsigned,
+
+    /// <summary>This peer has published it without a signature, and signs it if somebody outside its closed cluster asks.</summary>
+    OwnUnsigned,
+}
+
+/// <summary>The forms of messages that a contact takes.</summary>
+internal readonly record struct Recipient(PlanSet Plans, bool TakesUnsigned)
+{
+    public static implicit operator Recipient(PlanSet plans) => new(plans, TakesUnsigned: false);
 }

@@ -1,6 +1,7 @@
 using HyperToken.Overlay.Broadcast.Chunks;
 using HyperToken.Overlay.Broadcast.Packs;
 using HyperToken.Overlay.Broadcast.Signatures;
+using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
 
@@ -77,6 +78,12 @@ public sealed class MessageMemory
     /// <summary>Checks who wrote the messages of others, or null if nobody signs. It belongs to that peer, too.</summary>
     internal SignatureChecks? Signatures { get; set; }
 
+    /// <summary>Signs that peer's messages, or null if peers know each other without signatures.</summary>
+    internal MessageSigner? Signer { get; set; }
+
+    /// <summary>The members that need no signatures, or null outside a closed cluster.</summary>
+    internal ClosedCluster? Cluster { get; set; }
+
     /// <summary>The peer's own messages that have not left yet, or null before the first. They are here to outlive a crash of the peer.</summary>
     internal SendBuffer? Unsent { get; set; }
 
@@ -132,7 +139,7 @@ public sealed class MessageMemory
         for (var i = first; i < _window.Count; i++)
         {
             var envelope = Envelope.FromWire(_window[i].Envelope.Bytes);
-            if (_window[i].Form is MessageForm.Whole or MessageForm.Unchecked)
+            if (_window[i].IsWhole)
                 recent.Add(envelope);
             else if (_window[i].Form == MessageForm.Chunk && envelope.TryOpen(out var chunk) && TryJoin(large, chunk) is { } whole)
                 recent.Add(Envelope.Seal(whole));
@@ -207,7 +214,7 @@ public sealed class MessageMemory
         return held!;
     }
 
-    /// <summary>Whether other peers may get a kept message. This checks its signature if that was postponed.</summary>
+    /// <summary>Whether other peers may get a kept message. This checks or makes its signature if that was postponed.</summary>
     internal bool MayPassOn(HeldMessage held)
     {
         if (held.Form == MessageForm.Unchecked)
@@ -215,9 +222,17 @@ public sealed class MessageMemory
             held.Form = Signatures!.IsGenuine(held.Envelope, held.Envelope.OpenAll()) ? MessageForm.Whole : MessageForm.Forged;
             held.Envelope.DropContent();
         }
+        else if (held.Form == MessageForm.OwnUnsigned && Cluster!.HasMetOthers)
+        {
+            var signed = Signer!.SignLate(held.Envelope);
+            Bytes += Find(held.Id) == held ? signed.Length - held.Envelope.Length : 0;
+            (held.Envelope, held.Form) = (signed, MessageForm.Whole);
+        }
 
         return held.Form != MessageForm.Forged;
     }
+
+    internal Recipient RecipientOf(Contact contact) => new(contact.Plans, TakesUnsigned: Cluster?.Includes(contact.Id) == true);
 
     /// <summary>Records a message as received without keeping it, so that repair does not ask for it again.</summary>
     internal void Skip(in StreamId stream, EnvelopeBody message, Instant now)

@@ -87,13 +87,13 @@ internal sealed class MessageRing
         return low;
     }
 
-    /// <summary>Collects the messages between two positions that a contact with these abilities gets.</summary>
+    /// <summary>Collects the messages between two positions that a contact gets.</summary>
     /// <remarks>They are scattered over the heap. This short loop overlaps the cache misses, which a longer one would take one by one.</remarks>
-    public void Collect(int first, int end, PlanSet abilities, List<HeldMessage> messages)
+    public void Collect(int first, int end, Recipient contact, List<HeldMessage> messages)
     {
         for (var place = first; place < end; place++)
         {
-            if (this[place].IsFor(abilities))
+            if (this[place].IsFor(contact))
                 messages.Add(this[place]);
         }
     }

@@ -25,11 +25,11 @@ internal sealed class DigestBuilder
 
     /// <summary>
     /// Lists the messages at the indexes from <paramref name="first"/> to <paramref name="end"/>, exclusive, without those
-    /// older than <paramref name="maxAge"/> or in a form that a receiver with these <paramref name="abilities"/> does not take.
+    /// older than <paramref name="maxAge"/> or in a form that the <paramref name="contact"/> does not take.
     /// </summary>
-    public StreamRanges[] Build(MessageRing window, int first, int end, TimeSpan maxAge, Instant now, PlanSet abilities = PlanSet.All)
+    public StreamRanges[] Build(MessageRing window, int first, int end, TimeSpan maxAge, Instant now, Recipient? contact = null)
     {
-        window.Collect(first, end, abilities, _suitable);
+        window.Collect(first, end, contact ?? PlanSet.All, _suitable);
         foreach (var message in _suitable)
         {
             if (message.AgeAt(now) < maxAge)

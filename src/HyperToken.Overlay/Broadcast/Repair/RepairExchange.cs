@@ -219,7 +219,7 @@ internal sealed class RepairExchange : IPeerFeature
             since = window[first].ReceivedAt;
         }
 
-        var streams = first < end ? _digests.Build(window, first, end, _settings.Window, now, to.Plans) : [];
+        var streams = first < end ? _digests.Build(window, first, end, _settings.Window, now, _memory.RecipientOf(to)) : [];
         return streams.Length > 0 ? new DigestFrame(streams, WantsReply: false, SpanMillis: SpanSince(since, now)) : null;
     }
 
@@ -236,7 +236,7 @@ internal sealed class RepairExchange : IPeerFeature
             return;
 
         Send(first, digest, turn.Output);
-        if (any is not null && any.Id != first.Id && (any.Plans == first.Plans ? digest : Latest(any, turn.Now)) is { } other)
+        if (any is not null && any.Id != first.Id && (_memory.RecipientOf(any) == _memory.RecipientOf(first) ? digest : Latest(any, turn.Now)) is { } other)
             Send(any, other, turn.Output);
 
         // During a burst, a digest of the latest messages cannot list all of them. Send a full digest soon instead of waiting for
@@ -274,7 +274,7 @@ internal sealed class RepairExchange : IPeerFeature
         var end = Math.Min(settled, first + _settings.MaxDigestMessages);
         reader.Listed = window.Gone + Math.Max(first, end);
         reader.IsDone = end >= settled;
-        var streams = _digests.Build(window, first, end, _settings.Window, turn.Now, reader.Contact.Plans);
+        var streams = _digests.Build(window, first, end, _settings.Window, turn.Now, _memory.RecipientOf(reader.Contact));
 
         // Claim to be complete only for the last 7/8 of the window. Other peers may still keep messages that have just expired here,
         // and would think that this peer lacks them.
@@ -306,7 +306,7 @@ internal sealed class RepairExchange : IPeerFeature
         var isOfWindow = span > _settings.ActiveFor;
         if (!isOfWindow && span > _settings.ActiveFor / 2)
             span = _settings.ActiveFor / 2;
-        if (!_lacks.IsIn(digest, _memory.Window, turn.Now + -span, isOfWindow, turn.Now, from.Plans))
+        if (!_lacks.IsIn(digest, _memory.Window, turn.Now + -span, isOfWindow, turn.Now, _memory.RecipientOf(from)))
             return;
 
         _answered.Answer(from, turn.Now);

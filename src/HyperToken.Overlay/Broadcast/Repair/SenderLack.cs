@@ -28,11 +28,11 @@ internal sealed class SenderLack
     /// <param name="since">The start of the time that the digest covers.</param>
     /// <param name="isWhole">Whether to check all messages since then instead of only the newest.</param>
     /// <param name="now">The current time.</param>
-    /// <param name="abilities">The sender's abilities. Messages in a form that it does not take are not missing.</param>
-    public bool IsIn(DigestFrame digest, MessageRing window, Instant since, bool isWhole, Instant now, PlanSet abilities = PlanSet.All)
+    /// <param name="sender">The digest's sender. Messages in a form that it does not take are not missing.</param>
+    public bool IsIn(DigestFrame digest, MessageRing window, Instant since, bool isWhole, Instant now, Recipient? sender = null)
     {
         var first = window.FirstSince(since);
-        return Find(digest, window, isWhole ? first : Math.Max(first, window.FirstSince(now + -Youngest) - Sample), most: 1, now, abilities).Count > 0;
+        return Find(digest, window, isWhole ? first : Math.Max(first, window.FirstSince(now + -Youngest) - Sample), most: 1, now, sender ?? PlanSet.All).Count > 0;
     }
 
     /// <summary>Returns the messages that arrived here some seconds ago and are missing in a digest, oldest first.</summary>
@@ -41,9 +41,9 @@ internal sealed class SenderLack
     /// <param name="since">The start of the time that the digest covers.</param>
     /// <param name="most">The maximum number of messages to return.</param>
     /// <param name="now">The current time.</param>
-    /// <param name="abilities">The sender's abilities. Messages in a form that it does not take are not missing.</param>
-    public IReadOnlyList<HeldMessage> Find(DigestFrame digest, MessageRing window, Instant since, int most, Instant now, PlanSet abilities = PlanSet.All) =>
-        Find(digest, window, window.FirstSince(since), most, now, abilities);
+    /// <param name="sender">The digest's sender. Messages in a form that it does not take are not missing.</param>
+    public IReadOnlyList<HeldMessage> Find(DigestFrame digest, MessageRing window, Instant since, int most, Instant now, Recipient? sender = null) =>
+        Find(digest, window, window.FirstSince(since), most, now, sender ?? PlanSet.All);
 
     /// <summary>
     /// Estimates how much later messages arrive here than at the sender of a digest, from the latest messages that both have. Other
@@ -60,10 +60,10 @@ internal sealed class SenderLack
         return lag;
     }
 
-    private IReadOnlyList<HeldMessage> Find(DigestFrame digest, MessageRing window, int first, int most, Instant now, PlanSet abilities)
+    private IReadOnlyList<HeldMessage> Find(DigestFrame digest, MessageRing window, int first, int most, Instant now, Recipient sender)
     {
         var before = now + -Youngest;
-        window.Collect(first, window.FirstSince(before), abilities, _suitable);
+        window.Collect(first, window.FirstSince(before), sender, _suitable);
         if (_suitable.Count == 0)
             return [];
 

@@ -39,6 +39,13 @@ internal sealed class MessageSigner(KeyPair keys)
         ? ProofOf(chunk)
         : new MessageProof(keys.Point, keys.Sign(MessageProof.SignedBytes(Pack.TreeOf(messages).Root.Span)));
 
+    /// <summary>Returns a signed copy of a broadcast that this peer has sent without a signature.</summary>
+    public Envelope SignLate(Envelope unsigned)
+    {
+        var messages = unsigned.OpenAll();
+        return Envelope.Seal(messages, Prove(messages));
+    }
+
     /// <summary>Encodes a message for one peer, and signs it now or later.</summary>
     /// <param name="body">The message, or a chunk of a large one.</param>
     /// <param name="mayWait">Whether the message may wait for others. Until then, <see cref="Through"/> holds back its frames.</param>

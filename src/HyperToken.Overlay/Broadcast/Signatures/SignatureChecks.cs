@@ -44,7 +44,7 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
     /// many, it checks a random sample of their messages at once, and all of them once it has seen a forgery.
     /// </remarks>
     public bool MayPostpone(Contact from, EnvelopeBody body, LinkTrust trust, RandomSource random) =>
-        trust != LinkTrust.None && policy == SignaturePolicy.On && body is { Proof: not null, Chunk: null } && body.Origin == from.Id
+        trust != LinkTrust.None && policy == SignaturePolicy.On && body.Proof is not null && body.Origin == from.Id
         && (trust == LinkTrust.Cluster || (counters.MessagesForged == 0 && random.Next(SampleEvery) > 0));
 
     /// <summary>Checks a message or a pack.</summary>
@@ -90,7 +90,7 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
     }
 
     /// <summary>Whether the origin is known to sign its messages. It may have been an older version in an earlier run.</summary>
-    private bool Signs(EnvelopeBody body) =>
+    public bool Signs(EnvelopeBody body) =>
         verifier.Find(body.Origin)?.Plans.HasFlag(PlanSet.Signatures) == true
         || (_recent.GetValueOrDefault(body.Origin) ?? _earlier.GetValueOrDefault(body.Origin))?.Incarnation >= IncarnationOf(body);
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Broadcast.Signatures;
+using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Log;
@@ -119,7 +120,10 @@ internal sealed class PageFetcher(LogContext context, LocalLog local, LogPartner
         if (entry.Open() is not { } messages || messages.Any(message => message.Payload.Length > context.Peer.Broadcast.MaxPayloadBytes))
             return null;
 
-        var isGenuine = signatures is null || entry.Envelopes().All(envelope => IsGenuine(envelope, entry.IsChunked ? envelope.OpenAll() : messages));
+        entry.IsVouchedFor = context.Peer.IsInClosedCluster && stream.NeedsSignatures
+            && from.Node is not null && from.Abilities.HasFlag(LinkAbilities.ClosedCluster);
+        var isGenuine = signatures is null || entry.IsVouchedFor
+            || entry.Envelopes().All(envelope => IsGenuine(envelope, entry.IsChunked ? envelope.OpenAll() : messages));
         return isGenuine ? entry with { First = messages[0].Sequence, Last = messages[^1].Sequence } : null;
 
         bool IsGenuine(Broadcast.Envelope envelope, EnvelopeBody[] content) =>

@@ -58,10 +58,11 @@ internal sealed class PageSender(
         var room = (int)Math.Clamp(read.MaxBytes, MinBytes, context.PageBytes);
         foreach (var entry in Read(stream, read.First, room).TakeWhile(each => each.First <= read.Last && mayPassOn(each)))
         {
-            if (page.Entries.Count > 0 && (read.Offset > 0 || entry.Bytes.Length > room))
+            var bytes = entry.SignedLate ?? entry.Bytes;
+            if (page.Entries.Count > 0 && (read.Offset > 0 || bytes.Length > room))
                 break;
 
-            var rest = entry.Bytes[(int)Math.Min(read.Offset, entry.Bytes.Length)..];
+            var rest = bytes[(int)Math.Min(read.Offset, bytes.Length)..];
             var part = rest[..Math.Min(rest.Length, room)];
             page.Entries.Add(new PageEntry { Content = UnsafeByteOperations.UnsafeWrap(part), IsChunked = entry.IsChunked, Age = context.AgeOf(entry.At) });
             page.Rest = (uint)(rest.Length - part.Length);

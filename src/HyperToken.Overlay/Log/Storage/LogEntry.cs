@@ -15,11 +15,21 @@ namespace HyperToken.Overlay.Log;
 /// <param name="IsChunked">Whether it is the latter.</param>
 internal sealed record LogEntry(StreamId Stream, ulong First, ulong Last, Instant At, ReadOnlyMemory<byte> Bytes, bool IsChunked)
 {
-    /// <summary>Whether it has a signature, which may be wrong.</summary>
-    public bool IsSigned => EnvelopeCodec.TrySplit(IsChunked ? Envelopes().First().Bytes : Bytes, out _, out var proof) && proof is not null;
+    /// <summary>Whether it has a signature, which may be wrong, or counts as if it had one.</summary>
+    public bool IsSigned => IsVouchedFor
+        || (EnvelopeCodec.TrySplit(IsChunked ? Envelopes().First().Bytes : Bytes, out _, out var proof) && proof is not null);
+
+    /// <summary>Whether it comes from a member of this peer's closed cluster, in the name of a publisher that signs for others.</summary>
+    public bool IsVouchedFor { get; set; }
 
     /// <summary>Whether it came over a trusted link, and its signature has yet to be found right.</summary>
     public bool IsUnchecked { get; set; }
+
+    /// <summary>Whether this peer has published it without a signature before its log started, and has yet to sign it.</summary>
+    public bool IsOwnUnsigned { get; set; }
+
+    /// <summary>The bytes with that signature, for other peers.</summary>
+    public ReadOnlyMemory<byte>? SignedLate { get; set; }
 
     public static LogEntry OfChunks(StreamId stream, ulong number, Instant at, IEnumerable<ReadOnlyMemory<byte>> envelopes) =>
         new(stream, number, number, at, new ChunkList { Envelopes = { envelopes.Select(UnsafeByteOperations.UnsafeWrap) } }.ToByteArray(), IsChunked: true);
