@@ -1,7 +1,7 @@
-using System.Globalization;
 using System.Text.Json;
 using HyperToken.Benchmarks.Cluster;
 using HyperToken.Benchmarks.Overload;
+using HyperToken.Benchmarks.Publishing;
 using HyperToken.Benchmarks.Steady;
 
 namespace HyperToken.Benchmarks;
@@ -9,46 +9,61 @@ namespace HyperToken.Benchmarks;
 /// <summary>Measures the main ratios of RESULTS.md again and says which have moved, so that no change costs speed unseen.</summary>
 internal static class MainRatios
 {
-    private const string Usage = "ratios [CHECKOUT]   (a checkout of bb3fb8d; build both with: dotnet build -c Release)";
+    private const string Usage =
+        "ratios [CHECKOUT] [OPTIONS of publish]   (a checkout of bb3fb8d; build both with: dotnet build -c Release)";
+
     private const int Rounds = 2;
 
     /// <summary>Runs of the same build differ by less than this factor.</summary>
     private const double Noise = 1.5;
 
-    /// <returns>1 if a ratio has become worse or is missing in RESULTS.md.</returns>
+    /// <returns>1 if a message was lost, or if a ratio has become worse or is missing in RESULTS.md.</returns>
     public static async Task<int> RunAsync(string[] args)
     {
         var own = Comparison.OwnCheckout();
-        if (args.Length > 1 || (args is [var other] && !(IsBuilt(other) && IsBuilt(own))))
+        var released = args is [var first, ..] && !first.StartsWith("--", StringComparison.Ordinal) ? first : null;
+        if (PublishOptions.Read(args.AsSpan(released is null ? 0 : 1)) is not { } options
+            || (released is not null && !(IsBuilt(released) && IsBuilt(own))))
         {
-            await Console.Error.WriteLineAsync(Usage);
+            await Console.Error.WriteLineAsync($"{Usage}\n{PublishOptions.Usage}");
             return 2;
         }
 
-        var results = await File.ReadAllLinesAsync(Path.Combine(own, "tests", "HyperToken.Benchmarks", "RESULTS.md"));
-        var ratios = args is [var released] ? BesidePubSubAsync().Concat(BesideReleasedAsync(released, own)) : BesidePubSubAsync();
-        var isFine = true;
-        Console.WriteLine("| figure | the other | HyperToken | ratio | in RESULTS.md | |\n|---|--:|--:|--:|--:|---|");
-        await foreach (var ratio in ratios)
+        var results = new RecordedFigures(await File.ReadAllLinesAsync(Path.Combine(own, "tests", "HyperToken.Benchmarks", "RESULTS.md")));
+        var report = await PublishRun.MeasureAsync(options);
+        report.Print();
+
+        var isFine = report.Faults is [];
+        Console.WriteLine("\n| figure | the other | HyperToken | ratio | worst round | in RESULTS.md | |\n|---|--:|--:|--:|--:|--:|---|");
+        foreach (var system in Table.Compared(report.Systems))
         {
-            var recorded = RecordedIn(results, ratio.Name);
-            var gain = ratio.MoreIsBetter ? ratio.Median / recorded : recorded / ratio.Median;
-            var verdict = gain switch { null => "MISSING", < 1 / Noise => "WORSE", > Noise => "better", _ => "holds" };
-            isFine &= gain >= 1 / Noise;
-            Console.WriteLine(string.Create(
-                CultureInfo.InvariantCulture, $"| {ratio.Name} | {ratio.Theirs:#,0.##} | {ratio.Ours:#,0.##} | {ratio.Median:0.00} | {recorded:0.00} | {verdict} |"));
+            var column = Table.RatioColumnOf(system);
+            foreach (var (table, ratio) in report.Tables.Where(table => table.IsMain).SelectMany(table => table.RatiosOf(system), Pair))
+                isFine &= Judge(ratio with { Name = $"{column}, {table}: {ratio.Name}" }, results.Find(table, ratio.Name, column));
         }
 
+        var others = InOneProcessAsync(options.Rounds);
+        await foreach (var ratio in released is null ? others : others.Concat(BesideReleasedAsync(released, own)))
+            isFine &= Judge(ratio, results.Find("figure", ratio.Name, "ratio"));
+
         return isFine ? 0 : 1;
+
+        static (string, Ratio) Pair(Table table, Ratio ratio) => (table.Title, ratio);
     }
 
-    private static double? RecordedIn(string[] results, string name) => results
-        .Select(line => line.Split('|', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
-        .FirstOrDefault(cells => cells.FirstOrDefault() == name) is [_, _, _, var ratio, ..]
-        ? double.Parse(ratio, CultureInfo.InvariantCulture)
-        : null;
+    /// <summary>Prints the row of a ratio, and returns whether it is at least as good as the recorded one.</summary>
+    private static bool Judge(Ratio ratio, double? recorded)
+    {
+        var gain = ratio.MoreIsBetter ? ratio.Median / recorded : recorded / ratio.Median;
+        var verdict = gain switch { null => "MISSING", < 1 / Noise => "WORSE", > Noise => "better", _ => "holds" };
+        double?[] figures = [ratio.Theirs, ratio.Ours, ratio.Median, ratio.Worst, recorded];
+        Console.WriteLine(Table.Line([ratio.Name, .. figures.Select(Table.Cell), verdict]));
+        return gain >= 1 / Noise;
+    }
 
-    private static IAsyncEnumerable<Ratio> BesidePubSubAsync() => ClusterRun.MeasureAsync(ClusterOptions.Read(["--nodes", "5,20", "--rounds", "5"])!)
+    /// <summary>Twenty nodes are too many for a process each.</summary>
+    private static IAsyncEnumerable<Ratio> InOneProcessAsync(int rounds) => ClusterRun
+        .MeasureAsync(ClusterOptions.Read(["--nodes", "20", "--in-flight", "64", "--rounds", $"{rounds}"])!)
         .Where(row => row.IsMain)
         .Select(row => row.Ratio with { Name = $"{row.Nodes} nodes, {row.InFlight} in flight, {row.Ratio.Name}" });
 

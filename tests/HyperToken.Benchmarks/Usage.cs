@@ -30,6 +30,7 @@ internal static class Usage
               --short                    fewer and shorter iterations: everything in a few minutes
               --list flat                names only
               ratios [CHECKOUT]          the main ratios of RESULTS.md again, and which have moved; with a checkout of bb3fb8d, those beside it too
+                                         it also takes the options of publish
               compare CHECKOUT [ROUNDS]  this build beside that of another checkout, in turns (ROUNDS: {Comparison.DefaultRounds})
               live [OPTIONS]             whole peers in this process: deliveries a second, beside Akka.NET's bare Tell
               slow-links [ROUNDS]        what a slow, stuck or cut receiver costs the others (ROUNDS: {SlowLinksRun.DefaultRounds})

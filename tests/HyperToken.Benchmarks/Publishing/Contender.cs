@@ -14,7 +14,6 @@ internal sealed record Contender(string Name, string Title, Contender? Rival = n
     public static readonly Contender Mediator = new("mediator", "mediator", PubSub);
     public static readonly Contender Broadcast = new("broadcast", "broadcasts", PubSub);
 
-    /// <summary>Rivals are neighbours, so that they are measured right after each other.</summary>
     public static readonly IReadOnlyList<Contender> Usual = [Topics, PubSub, Direct, Nats];
 
     public static readonly IReadOnlyList<Contender> All = [.. Usual, Selective, Mediator, Broadcast];

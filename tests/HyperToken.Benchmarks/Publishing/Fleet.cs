@@ -44,8 +44,6 @@ internal sealed class Fleet(Contender contender, PublishOptions options) : IDisp
 
     public async Task<double> PeakMiBAsync() => (await AskAllAsync<long>("peak")).Max() / 1048576.0;
 
-    public async Task<TimeSpan> CpuTimeAsync() => CpuTimeOf(await AskAllAsync<Used>("used"));
-
     public async Task<Figures> MeasureAsync(Case load, TimeSpan time)
     {
         // The turns of the other systems count as quiet.

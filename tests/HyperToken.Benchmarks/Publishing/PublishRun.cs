@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 
 namespace HyperToken.Benchmarks.Publishing;
@@ -30,18 +29,39 @@ internal sealed class PublishRun(PublishOptions options, IReadOnlyList<Fleet> fl
         if (report.Systems.Count < options.Systems.Count)
             report.Notes.Add($"NATS is left out, because '{options.NatsServer}' was not found. Install it, or name it with --nats-server.");
 
-        var fleets = report.Systems.Select(system => new Fleet(system, options)).ToList();
-        try
+        var collector = "";
+        foreach (var heat in HeatsOf(report.Systems))
         {
-            if (fleets.Count > 0)
+            var fleets = heat.Select(system => new Fleet(system, options)).ToList();
+            try
+            {
                 await new PublishRun(options, fleets, report).MeasureAllAsync(natsServer);
+                collector = $" with the {await fleets[0].CollectorAsync()}";
+            }
+            finally
+            {
+                fleets.ForEach(fleet => fleet.Dispose());
+            }
+        }
 
-            return report;
-        }
-        finally
-        {
-            fleets.ForEach(fleet => fleet.Dispose());
-        }
+        report.Notes.Add(string.Create(
+            CultureInfo.InvariantCulture,
+            $"{options.Nodes} nodes, each in a process of its own{collector}. "
+            + $"Medians of {options.Rounds} rounds, {options.Time.TotalSeconds} s a case, {Environment.ProcessorCount} cores."));
+        if (options.Hocon != "")
+            report.Notes.Add($"Further settings: {options.Hocon.ReplaceLineEndings(", ")}");
+
+        return report;
+    }
+
+    /// <summary>
+    /// An idle Akka node takes about 4 % of a core, so only systems that are divided by each other run at the same time. Those without
+    /// a rival in this run take turns among themselves.
+    /// </summary>
+    private static IEnumerable<IEnumerable<Contender>> HeatsOf(IReadOnlyList<Contender> systems)
+    {
+        var rivals = Table.Compared(systems).Select(system => system.Rival).ToList();
+        return systems.GroupBy(system => rivals.Find(rival => rival == (system.Rival ?? system)));
     }
 
     private async Task MeasureAllAsync(string? natsServer)
@@ -54,17 +74,7 @@ internal sealed class PublishRun(PublishOptions options, IReadOnlyList<Fleet> fl
 
         await RoundsAsync([.. options.Cases.Where(load => !load.ComesLast)], readsPeaks: true);
         await RoundsAsync([.. options.Cases.Where(load => load.ComesLast)], readsPeaks: false);
-        if (options.IsVerbose)
-            await TraceIdleAsync();
-
         report.Faults.AddRange(fleets.SelectMany(fleet => fleet.Faults));
-        var collector = await fleets[0].CollectorAsync();
-        report.Notes.Add(string.Create(
-            CultureInfo.InvariantCulture,
-            $"{options.Nodes} nodes, each in a process of its own with the {collector}. "
-            + $"Medians of {options.Rounds} rounds, {options.Time.TotalSeconds} s a case, {Environment.ProcessorCount} cores."));
-        if (options.Hocon != "")
-            report.Notes.Add($"Further settings: {options.Hocon.ReplaceLineEndings(", ")}");
     }
 
     private async Task RoundsAsync(Case[] cases, bool readsPeaks)
@@ -76,9 +86,10 @@ internal sealed class PublishRun(PublishOptions options, IReadOnlyList<Fleet> fl
         foreach (var (load, fleet) in options.WarmUpOfCase > TimeSpan.Zero ? turns : [])
             Trace("warm-up", load, fleet, await fleet.RunAsync(load, options.WarmUpOfCase));
 
+        var names = string.Join(", ", fleets.Select(fleet => fleet.Contender.Name).Concat(cases.Select(load => load.Name)));
         for (var round = 1; round <= options.Rounds; round++)
         {
-            await Console.Error.WriteLineAsync($"round {round} of {options.Rounds}: {string.Join(", ", cases.Select(load => load.Name))}");
+            await Console.Error.WriteLineAsync($"round {round} of {options.Rounds}: {names}");
             foreach (var (load, fleet) in turns)
             {
                 var figures = await fleet.MeasureAsync(load, options.Time);
@@ -89,16 +100,6 @@ internal sealed class PublishRun(PublishOptions options, IReadOnlyList<Fleet> fl
             foreach (var fleet in readsPeaks ? fleets : [])
                 report.AddPeak(fleet.Contender, await fleet.PeakMiBAsync());
         }
-    }
-
-    /// <summary>Shows what the systems that wait take from the one that is measured.</summary>
-    private async Task TraceIdleAsync()
-    {
-        var (before, began) = (await Task.WhenAll(fleets.Select(fleet => fleet.CpuTimeAsync())), Stopwatch.GetTimestamp());
-        await Task.Delay(TimeSpan.FromSeconds(1));
-        var (after, took) = (await Task.WhenAll(fleets.Select(fleet => fleet.CpuTimeAsync())), Stopwatch.GetElapsedTime(began));
-        foreach (var (i, fleet) in fleets.Index())
-            Trace($"{fleet.Contender.Name}: {100 * (after[i] - before[i]) / took:0.0} % of a core while idle");
     }
 
     private void Trace(string phase, Case load, Fleet fleet, Figures figures) =>

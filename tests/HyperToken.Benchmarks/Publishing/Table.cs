@@ -24,6 +24,13 @@ internal sealed class Table(string title, bool moreIsBetter = false, bool isMain
 
     public static string RatioColumnOf(Contender system) => $"{system.Title} ÷ {system.Rival!.Title}";
 
+    public static string Line(string[] cells) => $"| {string.Join(" | ", cells)} |";
+
+    /// <summary>Small ratios get a third decimal, or rounding alone would move them when they are read back.</summary>
+    public static string Cell(double? figure) =>
+        figure?.ToString(figure switch { >= 100 => "#,0", >= 10 => "0.0", >= 0.1 => "0.00", _ => "0.000" }, CultureInfo.InvariantCulture)
+        ?? Dash;
+
     /// <summary>Adds the figure of the next round, if there is one.</summary>
     public void Add(string row, Contender system, double? figure)
     {
@@ -54,13 +61,6 @@ internal sealed class Table(string title, bool moreIsBetter = false, bool isMain
             yield return Line([row, .. medians.Concat(ratios).Select(Cell)]);
         }
     }
-
-    private static string Line(string[] cells) => $"| {string.Join(" | ", cells)} |";
-
-    /// <summary>Small ratios get a third decimal, or rounding alone would move them when they are read back.</summary>
-    private static string Cell(double? figure) =>
-        figure?.ToString(figure switch { >= 100 => "#,0", >= 10 => "0.0", >= 0.1 => "0.00", _ => "0.000" }, CultureInfo.InvariantCulture)
-        ?? Dash;
 
     private Ratio? RatioOf(string row, Contender system) =>
         _rows[row].TryGetValue(system, out var ours) && _rows[row].TryGetValue(system.Rival!, out var theirs)
