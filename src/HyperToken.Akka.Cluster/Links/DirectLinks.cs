@@ -117,7 +117,8 @@ internal sealed class DirectLinks(ActorSystem system)
         try
         {
             var connection = await new TcpDialler(timeout).OpenAsync(new DnsEndPoint(remote.Node.Host!.Trim('[', ']'), port), limit).ConfigureAwait(false);
-            var channel = await _peer.Authentication.Tls.OpenAsync(connection, remote.RemoteName, isDialler: true, limit.Token).ConfigureAwait(false);
+            var channel = await _peer.Authentication.Tls
+                .OpenAsync(new BufferedConnection(connection), remote.RemoteName, isDialler: true, limit.Token).ConfigureAwait(false);
             await _peer.Authentication.RunAsync(channel, isDialler: true, key, limit.Token).ConfigureAwait(false);
             if (!TryAdd(channel, remote.Node))
                 return "it is no member any more.";
@@ -139,7 +140,8 @@ internal sealed class DirectLinks(ActorSystem system)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(_peer.Stopped);
         limit.CancelAfter(_peer.Settings.Link.HandshakeTimeout);
-        if (await _peer.AcceptTlsAsync(connection, remoteName, limit.Token).ConfigureAwait(false) is not { } channel)
+        var channel = await _peer.AcceptTlsAsync(new BufferedConnection(connection), remoteName, limit.Token).ConfigureAwait(false);
+        if (channel is null)
             return;
 
         if (TryAdd(channel, address: null))

@@ -14,22 +14,13 @@ namespace HyperToken.Clustering.Links;
 /// </summary>
 internal sealed class RemoteChannel : IByteChannel
 {
-    /// <summary>Akka.Remote allows 128,000 bytes by default, and sends its heartbeats between the segments.</summary>
-    private const int SegmentBytes = 32 << 10;
-
     private const int MaxSegments = 1024;
-
-    /// <summary>
-    /// When to report to the other side what was read. Each such message costs as much as a segment. With one more segment this must not
-    /// exceed half of what may be under way, or the sender would wait for ever.
-    /// </summary>
-    private const int ReportAfterBytes = 3 * SegmentBytes;
 
     private const int ReportAfterSegments = MaxSegments / 4;
     private static readonly TimeSpan LastSends = TimeSpan.FromSeconds(2);
     private readonly Pipe _in;
     private readonly Pipe _out;
-    private readonly ReadCredit _underWay;
+    private readonly int _bytes;
     private readonly Channel<ReadOnlyMemory<byte>> _arrived = Channel.CreateUnbounded<ReadOnlyMemory<byte>>(
         new UnboundedChannelOptions { SingleReader = true, AllowSynchronousContinuations = true });
     private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -42,14 +33,15 @@ internal sealed class RemoteChannel : IByteChannel
     private long _sent;
     private long _received;
     private bool _knowsSums;
+    private SegmentLimits _limits = SegmentLimits.Narrow;
+    private volatile ReadCredit? _underWay;
     private volatile bool _isCut;
 
     /// <param name="node">The other side.</param>
     /// <param name="bytes">About how many bytes may wait in either direction, and be on their way.</param>
     public RemoteChannel(Address node, int bytes)
     {
-        Node = node;
-        _underWay = new ReadCredit(MaxSegments, Math.Max(bytes, 8 * SegmentBytes));
+        (Node, _bytes) = (node, bytes);
 
         // The writing thread also does the reader's work. That is little, and waking another thread would cost more.
         var options = new PipeOptions(
@@ -103,9 +95,11 @@ internal sealed class RemoteChannel : IByteChannel
     /// <summary>Names the actor on the other side, now that it has answered.</summary>
     /// <param name="far">The actor.</param>
     /// <param name="knowsSums">Whether it understands a <see cref="Consumed"/> for several segments.</param>
-    public void Open(IActorRef far, bool knowsSums)
+    /// <param name="limits">Those that both sides take.</param>
+    public void Open(IActorRef far, bool knowsSums, SegmentLimits limits)
     {
-        _knowsSums = knowsSums;
+        (_knowsSums, _limits) = (knowsSums, limits);
+        _underWay ??= new ReadCredit(MaxSegments, Math.Max(_bytes, limits.UnderWayBytes));
         _far = far;
         _opened.TrySetResult();
     }
@@ -124,7 +118,7 @@ internal sealed class RemoteChannel : IByteChannel
     }
 
     /// <summary>Lets further bytes go, now that the other side has read some.</summary>
-    public void OnConsumed(Consumed consumed) => _underWay.Release(consumed.Bytes, consumed.Segments);
+    public void OnConsumed(Consumed consumed) => _underWay?.Release(consumed.Bytes, consumed.Segments);
 
     /// <summary>Gives a sign of life.</summary>
     public void Beat() => _far.Tell(new Beat(Volatile.Read(ref _sent)), _near);
@@ -153,7 +147,7 @@ internal sealed class RemoteChannel : IByteChannel
         _far.Tell(Links.Cut.Instance, _near);
         _opened.TrySetResult();
         _ = _ended.CancelAsync();
-        _underWay.Abort();
+        _underWay?.Abort();
         _arrived.Writer.TryComplete();
         _out.Reader.CancelPendingRead();
         _near.Tell(PoisonPill.Instance, ActorRefs.NoSender);
@@ -197,8 +191,8 @@ internal sealed class RemoteChannel : IByteChannel
     {
         while (!rest.IsEmpty && !_isCut)
         {
-            var piece = rest.Slice(0, Math.Min(SegmentBytes, rest.Length));
-            await _underWay.AcquireAsync((int)piece.Length).ConfigureAwait(false);
+            var piece = rest.Slice(0, Math.Min(_limits.SegmentBytes, rest.Length));
+            await _underWay!.AcquireAsync((int)piece.Length).ConfigureAwait(false);
             if (!_isCut)
                 _far.Tell(Segment.Of(_sent + 1, piece), ActorRefs.NoSender);
 
@@ -218,7 +212,7 @@ internal sealed class RemoteChannel : IByteChannel
                 break;
 
             read = new Consumed(read.Bytes + bytes.Length, read.Segments + 1);
-            if (_knowsSums && read.Bytes < ReportAfterBytes && read.Segments < ReportAfterSegments)
+            if (_knowsSums && read.Bytes < _limits.ReportAfterBytes && read.Segments < ReportAfterSegments)
                 continue;
 
             _far.Tell(read, ActorRefs.NoSender);

@@ -13,6 +13,7 @@ internal sealed class RemoteChannelActor : UntypedActor, IWithTimers
 
     private readonly RemoteChannel _channel;
     private readonly TimeSpan _keepAlive;
+    private readonly bool _takesMore = SegmentLimits.MayBeWide(Context.System);
     private int _silentLooks;
 
     /// <param name="channel">The channel.</param>
@@ -25,9 +26,9 @@ internal sealed class RemoteChannelActor : UntypedActor, IWithTimers
         _channel = channel;
         _keepAlive = keepAlive;
         channel.Begin(Self);
-        other.Tell(asked is null ? new Open(KnowsSums: true, linksDirectly) : new Opened(KnowsSums: true, linksDirectly), Self);
+        other.Tell(asked is null ? new Open(KnowsSums: true, linksDirectly, _takesMore) : new Opened(KnowsSums: true, linksDirectly, _takesMore), Self);
         if (asked is not null)
-            channel.Open(other, asked.KnowsSums);
+            channel.Open(other, asked.KnowsSums, LimitsWith(asked.TakesMore));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -53,7 +54,7 @@ internal sealed class RemoteChannelActor : UntypedActor, IWithTimers
                 _channel.OnConsumed(consumed);
                 break;
             case Opened opened:
-                _channel.Open(Sender, opened.KnowsSums);
+                _channel.Open(Sender, opened.KnowsSums, LimitsWith(opened.TakesMore));
                 if (!opened.LinksDirectly)
                     _channel.OnDirectPort(null);
                 break;
@@ -80,6 +81,8 @@ internal sealed class RemoteChannelActor : UntypedActor, IWithTimers
                 break;
         }
     }
+
+    private SegmentLimits LimitsWith(bool otherTakesMore) => _takesMore && otherTakesMore ? SegmentLimits.Wide : SegmentLimits.Narrow;
 
     /// <summary>Give a sign of life, and see whether the other side has.</summary>
     private sealed class Look : INoSerializationVerificationNeeded

@@ -34,8 +34,8 @@ internal sealed class RemoteLinkSerializer(ExtendedActorSystem system) : Seriali
 
     public override byte[] ToBinary(object obj) => obj switch
     {
-        Open { LinksDirectly: true } or Opened { LinksDirectly: true } => [1, 1],
-        Open { KnowsSums: true } or Opened { KnowsSums: true } => [1],
+        Open open => Write(open.KnowsSums, open.LinksDirectly, open.TakesMore),
+        Opened opened => Write(opened.KnowsSums, opened.LinksDirectly, opened.TakesMore),
         DirectPort port => Write(port.Number),
         Segment segment => segment.Encoded,
         Consumed { Segments: 1 } consumed => Write(consumed.Bytes),
@@ -47,8 +47,8 @@ internal sealed class RemoteLinkSerializer(ExtendedActorSystem system) : Seriali
 
     public override object FromBinary(byte[] bytes, string manifest) => manifest switch
     {
-        "O" => new Open(KnowsSums: bytes is [1, ..], LinksDirectly: bytes is [1, 1, ..]),
-        "A" => new Opened(KnowsSums: bytes is [1, ..], LinksDirectly: bytes is [1, 1, ..]),
+        "O" => new Open(KnowsSums: bytes is [1, ..], LinksDirectly: bytes is [1, 1, ..], TakesMore: bytes is [1, _, 1, ..]),
+        "A" => new Opened(KnowsSums: bytes is [1, ..], LinksDirectly: bytes is [1, 1, ..], TakesMore: bytes is [1, _, 1, ..]),
         "D" => new DirectPort((ushort)Read(bytes)),
         "S" => new Segment(Checked(bytes)),
         "T" => new Consumed((int)Read(bytes), bytes.Length < SumBytes ? 1 : BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(sizeof(long)))),
@@ -57,6 +57,9 @@ internal sealed class RemoteLinkSerializer(ExtendedActorSystem system) : Seriali
         "C" => Cut.Instance,
         _ => throw new SerializationException($"'{manifest}' is no message of a link."),
     };
+
+    /// <summary>One byte for each flag, up to the last that is set.</summary>
+    private static byte[] Write(params bool[] flags) => [.. flags[..(Array.LastIndexOf(flags, true) + 1)].Select(Convert.ToByte)];
 
     private static byte[] Write(long number, ReadOnlySpan<byte> rest = default)
     {

@@ -13,12 +13,14 @@ internal interface IRemoteLinkMessage : IDeadLetterSuppression;
 /// <summary>The sender wants a link to the peer of this node.</summary>
 /// <param name="KnowsSums">Whether it understands a <see cref="Consumed"/> for several segments.</param>
 /// <param name="LinksDirectly">Whether it would move the link to a <see cref="DirectPort"/>.</param>
-internal sealed record Open(bool KnowsSums, bool LinksDirectly = false) : IRemoteLinkMessage;
+/// <param name="TakesMore">Whether it takes <see cref="SegmentLimits.Wide"/>.</param>
+internal sealed record Open(bool KnowsSums, bool LinksDirectly = false, bool TakesMore = false) : IRemoteLinkMessage;
 
 /// <summary>The sender is the other end of the link from now on.</summary>
 /// <param name="KnowsSums">Whether it understands a <see cref="Consumed"/> for several segments.</param>
 /// <param name="LinksDirectly">Whether it will name a <see cref="DirectPort"/> when the link is up.</param>
-internal sealed record Opened(bool KnowsSums, bool LinksDirectly = false) : IRemoteLinkMessage;
+/// <param name="TakesMore">Whether it takes <see cref="SegmentLimits.Wide"/>.</param>
+internal sealed record Opened(bool KnowsSums, bool LinksDirectly = false, bool TakesMore = false) : IRemoteLinkMessage;
 
 /// <summary>The sender admits the key that the receiver has proven on this link at a port of its own.</summary>
 internal sealed record DirectPort(int Number) : IRemoteLinkMessage;

@@ -281,7 +281,7 @@ public sealed record HyperTokenSettings
     {
         MaxWaiting = reader.Int("max-waiting", 0, 1_000_000),
         MaxWait = reader.Duration("max-wait", TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1)),
-        MaxUnacknowledged = reader.Int("max-unacknowledged", 1, 1_000_000),
+        ChosenUnacknowledged = reader.Int("max-unacknowledged", 1, 1_000_000, byDefault: 0) is > 0 and var limit ? limit : null,
         LeaveWait = reader.Duration("leave-wait", TimeSpan.Zero, TimeSpan.FromMinutes(5)),
     };
 }

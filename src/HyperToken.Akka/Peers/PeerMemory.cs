@@ -40,6 +40,9 @@ internal sealed class PeerMemory
         _table = NeighbourSnapshot.Empty(self.Id, settings.Peer.Kademlia.K);
         Seen = new SeenCache(settings.Peer.Broadcast.SeenWindow, settings.Peer.Broadcast.SeenCapacity);
         Messages = new MessageMemory(settings.Peer.Broadcast.Repair);
+        if (self.IsSigned)
+            Messages.UseArchive();
+
         Publications = new PublishQueue(settings.Publish);
         Parts = parts;
     }

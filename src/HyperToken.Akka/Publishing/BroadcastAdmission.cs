@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Topics;
 using HyperToken.Peers;
 
 namespace HyperToken.Publishing;
@@ -25,7 +26,7 @@ internal sealed class BroadcastAdmission(OwnMessages messages, PeerBlueprint blu
             return false;
 
         var message = publication.Message = messages.Compose(publication.Type, publication.PayloadToKeep(), target: null, blueprint.Clock.Now);
-        if (publication.Echo is { } echo)
+        if (publication.Echo is OwnObjectBroadcast echo)
             blueprint.Memory.Topics!.TellOfOwn(echo);
 
         publication.Succeed(message, sentTo);

@@ -19,7 +19,7 @@ namespace HyperToken.Topics;
 internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicReader Reader, TopicWriter Writer, Task Overflowed)
     : INoSerializationVerificationNeeded
 {
-    private volatile bool _hasHadSubscribers;
+    private readonly SubscribedTopics _subscribed = new();
 
     public required ActorFeeders Feeders { get; init; }
 
@@ -37,15 +37,14 @@ internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicRe
     /// <summary>Makes the request that adds a plain subscriber.</summary>
     public AddSubscriber Subscription(Registration to, object subscriber)
     {
-        _hasHadSubscribers = true;
+        _subscribed.Add(to);
         return new AddSubscriber(to, new HostRef(subscriber));
     }
 
     /// <summary>Hands this node's subscribers an object before its call ends, so that the caller's next request cannot overtake it.</summary>
-    public void TellOfOwn(NodeSignal echo)
+    public void TellOfOwn(OwnObjectBroadcast echo)
     {
-        // A node that only publishes need not wake the actor.
-        if (_hasHadSubscribers)
+        if (_subscribed.MayInclude(echo.Topic))
             Actor.Tell(new NodeMessage(echo), ActorRefs.NoSender);
     }
 

@@ -22,15 +22,6 @@ public sealed partial class BroadcastRouter
     /// </summary>
     public bool IsWindowFull => UnderWay >= _window.Size || _large.Own.IsFull;
 
-    /// <summary>
-    /// What the send buffer still takes. One pack goes on filling while the window is full, so the busier the network, the more messages
-    /// share a signature.
-    /// </summary>
-    internal PublishRoom Room => _large.Own.IsFull
-        ? PublishRoom.None
-        : (UnderWay < _window.Size ? SendBuffer.Capacity : new PublishRoom(Pack.MaxMessages, Pack.MaxBytes))
-            .Less(Unsent, _memory.Unsent?.Bytes ?? 0);
-
     /// <summary>The number of messages in the send buffer.</summary>
     internal int Unsent => _memory.Unsent?.Count ?? 0;
 
@@ -59,6 +50,18 @@ public sealed partial class BroadcastRouter
             return Math.Min(PublishChunks(turn), Math.Max(1, turn.Neighbours.Table.Count));
 
         return Publish(Seal([body], turn), body.Origin, plan, reachLimit, first: null, turn);
+    }
+
+    /// <summary>Returns how much more the host may broadcast now. This is the one rule of flow control, live and simulated.</summary>
+    internal PublishRoom RoomWithin(PublishSettings limits)
+    {
+        var awaited = _tree.Own.Awaited;
+        if (_large.Own.IsFull || limits.MaxAwaited?.Less(awaited.Envelopes, awaited.Bytes).IsLeft == false)
+            return PublishRoom.None;
+
+        // One pack goes on filling while the window is full, so the busier the network, the more messages share a signature.
+        var room = UnderWay < _window.Size ? SendBuffer.Capacity : new PublishRoom(Pack.MaxMessages, Pack.MaxBytes);
+        return room.Less(Unsent, _memory.Unsent?.Bytes ?? 0).AtMost(limits.MaxUnacknowledged - OwnUnacknowledged);
     }
 
     /// <summary>Adds a message of this peer to the send buffer.</summary>

@@ -156,6 +156,13 @@ public sealed partial class BroadcastRouter : IPeerFeature
         PublishChunks(turn);
     }
 
+    /// <summary>Archives older messages, unless others hold on to them: a running log, or a leaf that waits for its supernode.</summary>
+    internal void Archive()
+    {
+        if (_memory.Fresh is null && _uplink.Count == 0)
+            _memory.Archive();
+    }
+
     /// <summary>Tells the routing table which neighbours have lost this peer's trust.</summary>
     internal void ReportDistrusted(Turn turn)
     {

@@ -67,18 +67,48 @@ public sealed record BroadcastSettings
 /// </summary>
 public sealed record PublishSettings
 {
+    private const int UsualUnacknowledged = 1024;
+
+    /// <summary>Members acknowledge late, and <see cref="MaxAwaited"/> protects their links.</summary>
+    private const int UnacknowledgedInCluster = 16_384;
+
+    /// <summary>With less, a publisher would wait for acknowledgements that wait for each other.</summary>
+    private static readonly PublishRoom LeastAwaited = new(Messages: 4 * AckPolicy.MaxDelayed, Bytes: 1 << 20);
+
     /// <summary>The number of own messages that may wait for the links, 0 to 1,000,000. Further ones are refused as busy.</summary>
     public int MaxWaiting { get; init; } = 1024;
 
     /// <summary>The time that an own message may wait before it is refused as busy, above zero.</summary>
     public TimeSpan MaxWait { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>The number of own messages that may be under way without being fully acknowledged, at least 1.</summary>
-    public int MaxUnacknowledged { get; init; } = 8192;
+    /// <summary>
+    /// The number of own messages that may be under way without being fully acknowledged, at least 1. By default it is 1,024, and 16,384
+    /// in an Akka cluster.
+    /// </summary>
+    public int MaxUnacknowledged
+    {
+        get => ChosenUnacknowledged ?? (MaxAwaited is null ? UsualUnacknowledged : UnacknowledgedInCluster);
+        init => ChosenUnacknowledged = value;
+    }
+
+    /// <summary>The user's limit, or null for the default.</summary>
+    internal int? ChosenUnacknowledged { get; init; }
+
+    /// <summary>
+    /// The most envelopes and bytes that a receiver which still answers may lack. Null outside a cluster, where links differ so much that
+    /// the slowest must not set the pace.
+    /// </summary>
+    internal PublishRoom? MaxAwaited { get; private init; }
 
     /// <summary>The time that a leaving peer waits until its own last messages are acknowledged, not negative.</summary>
     public TimeSpan LeaveWait { get; init; } = TimeSpan.FromSeconds(3);
 
     /// <summary>Returns the same settings for publishers that produce nothing more while their messages wait, so that none needs to be refused.</summary>
     public PublishSettings ForPatient() => this with { MaxWaiting = int.MaxValue, MaxWait = TimeSpan.FromDays(1) };
+
+    /// <summary>Returns the settings for a member of a cluster, who waits for the slowest member before the link to it has to drop.</summary>
+    /// <param name="frames">The number of broadcasts that a link's queue holds.</param>
+    /// <param name="bytes">Their length.</param>
+    internal PublishSettings ForCluster(int frames, int bytes) =>
+        this with { MaxAwaited = new PublishRoom(Math.Max(LeastAwaited.Messages, frames / 4 * 3), Math.Max(LeastAwaited.Bytes, bytes / 4 * 3)) };
 }

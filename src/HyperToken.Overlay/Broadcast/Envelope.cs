@@ -31,10 +31,13 @@ public sealed class Envelope
     public ReadOnlyMemory<byte> Bytes { get; private set; }
 
     /// <summary>The length that counts towards limits. A signature that is added later does not change it.</summary>
-    internal int Length { get; }
+    internal int Length { get; private init; }
 
     /// <summary>Whether the message must not be sent yet, because its origin, this peer, has yet to sign it.</summary>
     internal bool AwaitsSignature { get; set; }
+
+    /// <summary>Whether the bytes lie in a <see cref="Repair.MessageArchive"/>, which will overwrite them. It must not leave its peer then.</summary>
+    internal bool IsArchived { get; private init; }
 
     /// <summary>The message's id, computed from the content.</summary>
     /// <exception cref="InvalidOperationException">The bytes are not a valid envelope; see <see cref="TryOpen"/>.</exception>
@@ -124,6 +127,10 @@ public sealed class Envelope
         else
             Pack.TreeOf(messages).Root.Span.CopyTo(hash);
     }
+
+    /// <summary>Returns the same envelope with its bytes in another place.</summary>
+    internal Envelope In(ReadOnlyMemory<byte> place, bool isArchived) =>
+        new(place, body: null) { _names = Names, Length = Length, IsArchived = isArchived };
 
     /// <summary>Adds the signature of this peer, before another thread gets the message.</summary>
     internal void Sign(MessageProof proof)

@@ -12,7 +12,16 @@ namespace HyperToken.Overlay.Broadcast;
 internal static class EnvelopeCodec
 {
     /// <summary>Encodes a message with its proof, if it has one.</summary>
-    public static byte[] Encode(EnvelopeBody body) => Wrap(EncodeBody(body), body.Proof);
+    public static byte[] Encode(EnvelopeBody body)
+    {
+        var length = LengthOfBody(body);
+        var bytes = GC.AllocateUninitializedArray<byte>(ProtobufWriter.LengthOfContent(length) + LengthOfProof(body.Proof));
+        var writer = new ProtobufWriter(bytes);
+        writer.BeginField(Messages.Envelope.BodyFieldNumber, length);
+        WriteBody(body, writer.Reserve(length));
+        WriteProof(ref writer, body.Proof);
+        return bytes;
+    }
 
     /// <summary>Encodes what the origin of a message signs.</summary>
     public static byte[] EncodeBody(EnvelopeBody body)
@@ -105,17 +114,9 @@ internal static class EnvelopeCodec
         if (!TrySplit(bytes, out var encoded, out var proof))
             return false;
 
-        Messages.Body message;
-        try
-        {
-            message = Messages.Body.Parser.ParseFrom(encoded.Span);
-        }
-        catch (InvalidProtocolBufferException)
-        {
-            return false;
-        }
-
-        if (message.Origin.Length != PeerId.Size
+        var message = ProtobufReader.TryParseAround(Messages.Body.Parser, encoded, Messages.Body.PayloadFieldNumber, out var payload);
+        if (message is null
+            || message.Origin.Length != PeerId.Size
             || (message.Target.Length != 0 && message.Target.Length != PeerId.Size)
             || message.Type.Length > EnvelopeBody.MaxTypeLength
             || message.Sequence == 0)
@@ -127,7 +128,7 @@ internal static class EnvelopeCodec
             message.Sequence,
             message.CreatedMicros,
             message.Type,
-            message.Payload.Memory,
+            payload ?? message.Payload.Memory,
             message.Target.IsEmpty ? null : new PeerId(message.Target.Span),
             message.ClientId.Length == 0 ? null : message.ClientId)
         { Chunk = message.Chunk is { } chunk ? FromMessage(chunk) : null, Proof = proof };

@@ -102,6 +102,7 @@ public sealed partial class PeerComponent
         {
             case ReceiveOutcome.Delivered or ReceiveOutcome.Repaired:
                 _repair.OnNewMessage(turn);
+                _broadcasts.Archive();
                 return FrameVerdict.NewPayload;
             case ReceiveOutcome.Duplicate or ReceiveOutcome.Refused:
                 return FrameVerdict.DuplicatePayload;

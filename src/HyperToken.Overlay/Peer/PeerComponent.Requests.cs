@@ -158,8 +158,8 @@ public sealed partial class PeerComponent
             Claims.Restore(claims, now);
     }
 
-    /// <summary>Returns how much more the host may broadcast now. This is the one rule of flow control, live and simulated.</summary>
-    internal PublishRoom RoomToPublish(PublishSettings limits) => _broadcasts.Room.AtMost(limits.MaxUnacknowledged - OwnUnacknowledged);
+    /// <inheritdoc cref="BroadcastRouter.RoomWithin"/>
+    internal PublishRoom RoomToPublish(PublishSettings limits) => _broadcasts.RoomWithin(limits);
 
     /// <summary>
     /// Broadcasts a message through the send buffer, unless it is too long for that. The host calls <see cref="SendPack(Instant, IPeerOutput)"/> from
@@ -208,5 +208,6 @@ public sealed partial class PeerComponent
     {
         LastSentTo = sentTo;
         _repair.OnNewMessage(turn);
+        _broadcasts.Archive();
     }
 }

@@ -164,15 +164,17 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
 
     private void Hear(BroadcastsHeard heard)
     {
-        foreach (var message in heard.Messages)
+        foreach (var broadcast in heard.Messages)
         {
-            if (TopicMessage.IsOfSelectiveTopic(message))
+            var message = TopicMessage.TryRead(broadcast);
+            if (message is { IsSelective: true })
             {
-                _router.OnSelectiveBroadcast(message.Origin);
-                _advanceAt = Instant.Zero;
+                // Its subscribers get it through a session.
+                _router.OnSelectiveBroadcast(broadcast.Origin);
+                (_advanceAt, message) = (Instant.Zero, null);
             }
 
-            _receiver.Hear(message);
+            _receiver.Hear(broadcast, message);
         }
     }
 

@@ -15,8 +15,8 @@ public sealed class TopicInbox
     private const int MaxPublishers = 10_000;
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(1);
     private readonly RelayCounters _counters = new();
-    private readonly OriginOrder<Item> _order;
-    private readonly Action<Item> _open;
+    private readonly OriginOrder<TopicMessage?> _order;
+    private readonly Action<TopicMessage?> _open;
     private Action<TopicMessage> _deliver = static _ => { };
     private long _heldBytes;
 
@@ -32,7 +32,7 @@ public sealed class TopicInbox
     /// </param>
     public TopicInbox(TimeSpan patience, Instant newUntil)
     {
-        _order = new OriginOrder<Item>(patience, MaxHeldBack, MaxPublishers, _counters, SettleTime) { NewUntil = newUntil };
+        _order = new OriginOrder<TopicMessage?>(patience, MaxHeldBack, MaxPublishers, _counters, SettleTime) { NewUntil = newUntil };
 
         // A closure would be allocated for every message.
         _open = Open;
@@ -57,21 +57,23 @@ public sealed class TopicInbox
     public void Hear(EnvelopeBody broadcast, Instant now, Action<TopicMessage> deliver)
     {
         ArgumentNullException.ThrowIfNull(broadcast);
+        Hear(broadcast, TopicMessage.TryReadForSubscribers(broadcast), now, deliver);
+    }
+
+    /// <summary>The same for a broadcast that was read already. Its message is null if it has none for subscribers.</summary>
+    internal void Hear(EnvelopeBody broadcast, TopicMessage? message, Instant now, Action<TopicMessage> deliver)
+    {
         _deliver = deliver;
-        var item = new Item(TopicMessage.TryReadForSubscribers(broadcast));
 
         // A peer's clock begins with its process, so the time of a broadcast is its publisher's age.
         if (broadcast.CreatedMicros < now.Micros - StartedAt.Micros)
             _order.ExpectFromStart(broadcast.Origin, broadcast.Incarnation, now, _open);
 
-        var held = _order.Held;
-        _order.Add(broadcast.Origin, broadcast.Incarnation, broadcast.Sequence, item, now, _open);
-        if (_order.Held <= held || item.IsOpened)
-            return;
-
-        item.Bytes = item.Message?.Content.Length ?? 0;
-        _heldBytes += item.Bytes;
-        while (_heldBytes > MaxHeldBytes)
+        var tooEarly = _order.TooEarly;
+        _heldBytes += message?.Content.Length ?? 0;
+        _order.Add(broadcast.Origin, broadcast.Incarnation, broadcast.Sequence, message, now, _open);
+        _heldBytes -= _order.TooEarly > tooEarly ? message?.Content.Length ?? 0 : 0;
+        while (_heldBytes > MaxHeldBytes && _order.Held > 0)
             _order.GiveUpOldest(_open);
     }
 
@@ -84,7 +86,7 @@ public sealed class TopicInbox
 
     /// <summary>Returns messages that have arrived before, in the order of their publishers.</summary>
     /// <param name="recent">All broadcasts that the peer still keeps, in the order of their arrival.</param>
-    /// <param name="withWaiting">Whether to include those that <see cref="Hear"/> or <see cref="Advance"/> will deliver later, because they wait for earlier ones.</param>
+    /// <param name="withWaiting">Whether to include those that <see cref="Hear(EnvelopeBody, Instant, Action{TopicMessage})"/> or <see cref="Advance"/> will deliver later, because they wait for earlier ones.</param>
     public IEnumerable<TopicMessage> Replay(IReadOnlyList<EnvelopeBody> recent, bool withWaiting)
     {
         ArgumentNullException.ThrowIfNull(recent);
@@ -96,22 +98,13 @@ public sealed class TopicInbox
             .OfType<TopicMessage>();
     }
 
-    private void Open(Item item)
+    /// <summary>Of a broadcast that is no message of a topic, only the place in the order was kept.</summary>
+    private void Open(TopicMessage? message)
     {
-        item.IsOpened = true;
-        _heldBytes -= item.Bytes;
-        if (item.Message is { } message)
-            _deliver(message);
-    }
+        if (message is null)
+            return;
 
-    /// <summary>A broadcast in the order of its publisher. Of those that are no messages of topics only the place is kept.</summary>
-    private sealed class Item(TopicMessage? message)
-    {
-        public TopicMessage? Message { get; } = message;
-
-        /// <summary>What it takes while it waits; 0 if it does not.</summary>
-        public int Bytes { get; set; }
-
-        public bool IsOpened { get; set; }
+        _heldBytes -= message.Content.Length;
+        _deliver(message);
     }
 }

@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
@@ -27,18 +26,7 @@ public sealed record TopicMessage(string Topic, int SerializerId, string Manifes
     internal ObjectStamp Stamp { get; init; }
 
     /// <summary>The payload of the broadcast.</summary>
-    public byte[] ToPayload() => new TopicPayload
-    {
-        Topic = Topic,
-        Serializer = SerializerId,
-        Manifest = Manifest,
-        Content = UnsafeByteOperations.UnsafeWrap(Content),
-        Sender = Sender,
-        IsSelective = IsSelective,
-        TraceParent = TraceParent,
-        Id = Stamp.Id,
-        PublishedAt = (ulong)Stamp.At.Micros,
-    }.ToByteArray();
+    public byte[] ToPayload() => TopicPayloadCodec.Encode(this);
 
     /// <summary>Returns a broadcast's topic in UTF-8, or no bytes if it has none. It reads only the first fields.</summary>
     internal static ReadOnlySpan<byte> TopicOf(EnvelopeBody broadcast) =>
@@ -46,19 +34,6 @@ public sealed record TopicMessage(string Topic, int SerializerId, string Manifes
         && ProtobufReader.TryReadField(ref payload, out var field, out _, out var name)
         && (field != TopicPayload.DroppedFieldNumber || ProtobufReader.TryReadField(ref payload, out field, out _, out name))
         && field == TopicPayload.TopicFieldNumber ? name.Span : [];
-
-    /// <summary>Whether a broadcast carries a message that <see cref="IsSelective"/>. It copies nothing.</summary>
-    internal static bool IsOfSelectiveTopic(EnvelopeBody broadcast)
-    {
-        var payload = broadcast is { Type: MessageType, ClientId: null } ? broadcast.Payload : default;
-        while (ProtobufReader.TryReadField(ref payload, out var field, out var number, out _))
-        {
-            if (field == TopicPayload.IsSelectiveFieldNumber)
-                return number != 0;
-        }
-
-        return false;
-    }
 
     /// <summary>Reads a broadcast. Returns null if it carries something else, or is malformed.</summary>
     public static TopicMessage? TryRead(EnvelopeBody broadcast)
@@ -71,12 +46,5 @@ public sealed record TopicMessage(string Topic, int SerializerId, string Manifes
     internal static TopicMessage? TryReadForSubscribers(EnvelopeBody broadcast) => TryRead(broadcast) is { IsSelective: false } message ? message : null;
 
     /// <summary>Returns null if the payload is malformed.</summary>
-    internal static TopicMessage? TryRead(ReadOnlySpan<byte> bytes) => ProtobufReader.TryParse(TopicPayload.Parser, bytes) is { } payload
-        ? new TopicMessage(payload.Topic, payload.Serializer, payload.Manifest, payload.Content.Memory, payload.Sender)
-        {
-            IsSelective = payload.IsSelective,
-            TraceParent = payload.TraceParent,
-            Stamp = new ObjectStamp(payload.Id, new Instant((long)payload.PublishedAt)),
-        }
-        : null;
+    internal static TopicMessage? TryRead(ReadOnlySpan<byte> bytes) => TopicPayloadCodec.TryDecode(bytes);
 }

@@ -2,12 +2,9 @@ using Google.Protobuf;
 
 namespace HyperToken.Overlay.Wire;
 
-/// <summary>Reads the fields of a protobuf message where they are. The generated parser would copy each of them.</summary>
+/// <summary>Reads protobuf messages from others, who may have sent anything.</summary>
 internal static class ProtobufReader
 {
-    private const int MaxNumberBytes = 10;
-    private const int MaxField = (1 << 29) - 1;
-
     /// <summary>Reads a whole message with its generated parser. Returns null if it is malformed.</summary>
     public static TMessage? TryParse<TMessage>(MessageParser<TMessage> parser, ReadOnlySpan<byte> bytes)
         where TMessage : class, IMessage<TMessage>
@@ -22,53 +19,45 @@ internal static class ProtobufReader
         }
     }
 
+    /// <summary>
+    /// Reads a whole message with its generated parser, except for one field of bytes, which stays where it is. Returns null if the message
+    /// is malformed. If it has parts that only the generated parser knows, that reads the field too, and <paramref name="content"/> is null.
+    /// </summary>
+    public static TMessage? TryParseAround<TMessage>(
+        MessageParser<TMessage> parser, ReadOnlyMemory<byte> bytes, int field, out ReadOnlyMemory<byte>? content)
+        where TMessage : class, IMessage<TMessage>
+    {
+        var reader = new FieldReader(bytes.Span);
+        var (start, end, count) = (0, 0, 0);
+        content = null;
+        for (var at = 0; reader.MoveNext(); at = reader.End)
+        {
+            if (reader.Field == field && reader.Type == WireFormat.WireType.LengthDelimited)
+                (start, end, content, count) = (at, reader.End, reader.ContentIn(bytes), count + 1);
+        }
+
+        if (!reader.IsAtEnd || count > 1)
+            (start, end, content) = (0, 0, null);
+
+        try
+        {
+            var message = parser.ParseFrom(bytes.Span[..start]);
+            message.MergeFrom(bytes.Span[end..]);
+            return message;
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Reads the next field: a number, or content that has a length. A number of fixed length comes as content.</summary>
     public static bool TryReadField(ref ReadOnlyMemory<byte> bytes, out ulong field, out ulong number, out ReadOnlyMemory<byte> content)
     {
-        (number, content) = (0, default);
-        if (!TryReadNumber(ref bytes, out field))
-            return false;
-
-        var type = (WireFormat.WireType)(field & 7);
-        field >>= 3;
-
-        // The generated parser, which peers of version 0.1 use, reads other fields from these, or none.
-        if (field is 0 or > MaxField)
-            return false;
-        if (type is WireFormat.WireType.Varint or WireFormat.WireType.LengthDelimited && !TryReadNumber(ref bytes, out number))
-            return false;
-
-        var length = type switch
-        {
-            WireFormat.WireType.Varint => 0UL,
-            WireFormat.WireType.LengthDelimited => number,
-            WireFormat.WireType.Fixed32 => 4UL,
-            WireFormat.WireType.Fixed64 => 8UL,
-            _ => ulong.MaxValue,
-        };
-        if (length > (ulong)bytes.Length)
-            return false;
-
-        content = bytes[..(int)length];
-        bytes = bytes[(int)length..];
-        return true;
-    }
-
-    private static bool TryReadNumber(ref ReadOnlyMemory<byte> bytes, out ulong number)
-    {
-        number = 0;
-        var span = bytes.Span;
-        for (var i = 0; i < MaxNumberBytes && i < span.Length; i++)
-        {
-            var part = span[i];
-            number |= (ulong)(part & 0x7F) << (7 * i);
-            if (part > 0x7F)
-                continue;
-
-            bytes = bytes[(i + 1)..];
-            return true;
-        }
-
-        return false;
+        var reader = new FieldReader(bytes.Span);
+        var isRead = reader.MoveNext();
+        (field, number, content) = ((ulong)reader.Field, reader.Number, reader.ContentIn(bytes));
+        bytes = bytes[reader.End..];
+        return isRead;
     }
 }

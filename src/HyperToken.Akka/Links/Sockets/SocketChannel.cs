@@ -69,6 +69,9 @@ internal abstract class SocketChannel : IByteChannel
 
     protected abstract ValueTask SendAsync(ReadOnlyMemory<byte> bytes, CancellationToken stop);
 
+    /// <summary>Sends what the connection has buffered, because nothing else waits.</summary>
+    protected virtual Task FlushAsync(CancellationToken stop) => Task.CompletedTask;
+
     /// <summary>Says that nothing more will be sent.</summary>
     protected virtual Task EndSendingAsync(CancellationToken stop) => Task.CompletedTask;
 
@@ -133,6 +136,7 @@ internal abstract class SocketChannel : IByteChannel
                 foreach (var piece in read.Buffer)
                     await SendAsync(piece, _stop.Token).ConfigureAwait(false);
 
+                await FlushAsync(_stop.Token).ConfigureAwait(false);
                 _out.Reader.AdvanceTo(read.Buffer.End);
             }
 

@@ -50,6 +50,8 @@ internal sealed class TlsChannel : SocketChannel, IByteChannel
 
     protected override ValueTask SendAsync(ReadOnlyMemory<byte> bytes, CancellationToken stop) => _stream.WriteAsync(bytes, stop);
 
+    protected override Task FlushAsync(CancellationToken stop) => _stream.FlushAsync(stop);
+
     protected override void Release() => _stream.Dispose();
 
     protected override bool IsLoss(Exception failure) => failure is AuthenticationException || base.IsLoss(failure);

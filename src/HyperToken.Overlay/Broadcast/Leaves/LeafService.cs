@@ -62,7 +62,7 @@ internal sealed class LeafService
         // Count messages, not requests: each request names one message, and after a crash a leaf may request every message that is
         // published.
         _budget.Renew(turn.Now);
-        if (_memory.Find(id) is not { } held || !_budget.TrySend(leaf.Id, held.Envelope.Length) || !_memory.MayPassOn(held))
+        if (_memory.Find(id) is not { } held || !_budget.TrySend(leaf.Id, held.Length) || !_memory.MayPassOn(held))
         {
             _counters.ServesRefused++;
             return;

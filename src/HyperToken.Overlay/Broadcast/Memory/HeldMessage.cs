@@ -9,26 +9,31 @@ public sealed class HeldMessage
 {
     private const long MicrosPerTenth = 100_000;
     private readonly ushort _tenthsBefore;
+    private Envelope _envelope;
 
     internal HeldMessage(Envelope envelope, Instant receivedAt, TimeSpan ageBefore)
     {
-        Envelope = envelope;
+        _envelope = envelope;
         ReceivedAt = receivedAt;
         var tenths = ageBefore.Ticks / (MicrosPerTenth * TimeSpan.TicksPerMicrosecond);
         _tenthsBefore = (ushort)Math.Clamp(tenths, 0, ushort.MaxValue);
     }
 
     /// <summary>The message's id.</summary>
-    public MessageId Id => Envelope.Id;
+    public MessageId Id => _envelope.Id;
 
     /// <summary>The encoded message.</summary>
-    public Envelope Envelope { get; internal set; }
+    public Envelope Envelope
+    {
+        get => _envelope.IsArchived ? _envelope = _envelope.In(_envelope.Bytes.ToArray(), isArchived: false) : _envelope;
+        internal set => _envelope = value;
+    }
 
     /// <summary>The message's stream.</summary>
-    public StreamId Stream => Envelope.Stream;
+    public StreamId Stream => _envelope.Stream;
 
     /// <summary>The message's number in its stream.</summary>
-    public ulong Sequence => Envelope.Sequence;
+    public ulong Sequence => _envelope.Sequence;
 
     /// <summary>The time at which this peer received or published the message.</summary>
     public Instant ReceivedAt { get; }
@@ -37,7 +42,16 @@ public sealed class HeldMessage
     internal MessageForm Form { get; set; }
 
     /// <summary>The number of messages: more than one for a pack.</summary>
-    internal int Count => Envelope.Count;
+    internal int Count => _envelope.Count;
+
+    /// <inheritdoc cref="Envelope.Range"/>
+    internal SequenceRange Range => _envelope.Range;
+
+    /// <inheritdoc cref="Envelope.Alone"/>
+    internal SequenceRange[] Alone => _envelope.Alone;
+
+    /// <inheritdoc cref="Envelope.Length"/>
+    internal int Length => _envelope.Length;
 
     /// <summary>Whether the message is a part of a large one.</summary>
     internal bool IsChunk => Form is MessageForm.Chunk or MessageForm.Parity;
@@ -67,6 +81,20 @@ public sealed class HeldMessage
 
     /// <summary>Tree plan: the state of forwarding, or null if nothing is left to do.</summary>
     internal object? Work { get; set; }
+
+    /// <summary>Keeps the bytes in a <see cref="MessageArchive"/> until somebody reads <see cref="Envelope"/>.</summary>
+    internal void MoveTo(Memory<byte> place)
+    {
+        _envelope.Bytes.CopyTo(place);
+        _envelope = _envelope.In(place, isArchived: true);
+    }
+
+    /// <summary>Gives its place in the archive up. It keeps a copy only if it is still being forwarded.</summary>
+    internal void LeaveArchive()
+    {
+        if (_envelope.IsArchived)
+            _envelope = Work is null ? _envelope.In(default, isArchived: false) : Envelope;
+    }
 
     /// <summary>Whether a contact gets the message. A large one goes to it either in chunks or whole.</summary>
     internal bool IsFor(Recipient contact) => Form switch

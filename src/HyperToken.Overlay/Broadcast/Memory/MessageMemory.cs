@@ -34,6 +34,7 @@ public sealed class MessageMemory
     private readonly StreamTable _streams;
     private PeerCounters? _counters;
     private NeighbourScores? _scores;
+    private MessageArchive? _archive;
     private Instant _forgottenUntil;
 
     /// <summary>Creates an empty memory.</summary>
@@ -284,6 +285,12 @@ public sealed class MessageMemory
         return received.TryNextMissing(from, to, out missing);
     }
 
+    /// <summary>Starts a <see cref="MessageArchive"/>. Peers that share their envelopes within a process are better off without one.</summary>
+    internal void UseArchive() => _archive ??= _window.Gone + _window.Count == 0 ? new MessageArchive(_window) : null;
+
+    /// <inheritdoc cref="MessageArchive.Advance"/>
+    internal void Archive() => _archive?.Advance();
+
     /// <summary>Removes messages that have reached their maximum age.</summary>
     internal void Expire(Instant now)
     {
@@ -355,7 +362,8 @@ public sealed class MessageMemory
         _window.Add(message);
         Fresh?.Add(message);
         Count += message.Count;
-        Bytes += message.Envelope.Length;
+        Bytes += message.Length;
+        _archive?.OnAdded(message);
         message.Envelope.DropContent();
         var max = _window.Count > MaxInFlood && message.ReceivedAt - _window[^MaxInFlood].ReceivedAt < FloodSpan ? MaxInFlood : _settings.MaxMessages;
         while (_window.Count > 1 && (_window.Count > Math.Min(max, _settings.MaxMessages) || Bytes > _settings.MaxBytes))
@@ -372,7 +380,8 @@ public sealed class MessageMemory
     {
         var oldest = _window.RemoveOldest();
         Count -= oldest.Count;
-        Bytes -= oldest.Envelope.Length;
+        Bytes -= oldest.Length;
+        _archive?.OnRemoved(oldest);
     }
 }
 

@@ -33,7 +33,7 @@ internal static class PackCodec
         for (var i = 0; i < messages.Length; i++)
             length += LengthOf(messages[i], i == 0 ? null : messages[i - 1]);
 
-        var bytes = new byte[ProtobufWriter.LengthOfContent(length) + EnvelopeCodec.LengthOfProof(proof)];
+        var bytes = GC.AllocateUninitializedArray<byte>(ProtobufWriter.LengthOfContent(length) + EnvelopeCodec.LengthOfProof(proof));
         var writer = new ProtobufWriter(bytes);
         writer.BeginField(Messages.Envelope.PackFieldNumber, length);
         EnvelopeCodec.WriteHead(ref writer, messages[0]);
@@ -59,11 +59,12 @@ internal static class PackCodec
             return false;
 
         var read = new EnvelopeBody[count];
-        for (var i = 0; ProtobufReader.TryReadField(ref pack, out var field, out _, out var content);)
+        var reader = new FieldReader(pack.Span);
+        for (var i = 0; reader.MoveNext();)
         {
-            if (field != Messages.Pack.MessagesFieldNumber)
+            if (reader.Field != Messages.Pack.MessagesFieldNumber)
                 continue;
-            if (ReadMessage(content, before) is not { } message)
+            if (ReadMessage(reader.ContentIn(pack), before) is not { } message)
                 return false;
 
             read[i++] = before = message;
@@ -93,26 +94,24 @@ internal static class PackCodec
     private static bool TryReadHead(ReadOnlyMemory<byte> pack, MessageProof? proof, [NotNullWhen(true)] out EnvelopeBody? head, out int count)
     {
         (head, count) = (null, 0);
-        ReadOnlyMemory<byte> origin = default;
+        ReadOnlySpan<byte> origin = [];
         ulong incarnation = 0, first = 0, created = 0;
-        while (!pack.IsEmpty)
+        var reader = new FieldReader(pack.Span);
+        while (reader.MoveNext())
         {
-            if (!ProtobufReader.TryReadField(ref pack, out var field, out var number, out var content))
-                return false;
-
-            switch (field)
+            switch (reader.Field)
             {
                 case Messages.Pack.OriginFieldNumber:
-                    origin = content;
+                    origin = reader.Content;
                     break;
-                case Messages.Pack.IncarnationFieldNumber when !BinaryPrimitives.TryReadUInt64LittleEndian(content.Span, out incarnation):
-                case Messages.Pack.StreamFieldNumber when number != 0:
+                case Messages.Pack.IncarnationFieldNumber when !BinaryPrimitives.TryReadUInt64LittleEndian(reader.Content, out incarnation):
+                case Messages.Pack.StreamFieldNumber when reader.Number != 0:
                     return false;
                 case Messages.Pack.FirstSequenceFieldNumber:
-                    first = number;
+                    first = reader.Number;
                     break;
                 case Messages.Pack.CreatedMicrosFieldNumber:
-                    created = number;
+                    created = reader.Number;
                     break;
                 case Messages.Pack.MessagesFieldNumber:
                     count++;
@@ -120,38 +119,37 @@ internal static class PackCodec
             }
         }
 
-        if (origin.Length != PeerId.Size || count is < 2 or > Pack.MaxMessages || first == 0 || first > EnvelopeBody.FirstDirectSequence - (ulong)count)
+        if (!reader.IsAtEnd || origin.Length != PeerId.Size || count is < 2 or > Pack.MaxMessages
+            || first == 0 || first > EnvelopeBody.FirstDirectSequence - (ulong)count)
             return false;
 
-        head = new EnvelopeBody(new PeerId(origin.Span), incarnation, first - 1, (long)created, Type: "", Payload: default) { Proof = proof };
+        head = new EnvelopeBody(new PeerId(origin), incarnation, first - 1, (long)created, Type: "", Payload: default) { Proof = proof };
         return true;
     }
 
     private static EnvelopeBody? ReadMessage(ReadOnlyMemory<byte> fields, EnvelopeBody before)
     {
         var (type, payload, clientId) = (before.Type, ReadOnlyMemory<byte>.Empty, (string?)null);
-        while (!fields.IsEmpty)
+        var reader = new FieldReader(fields.Span);
+        while (reader.MoveNext())
         {
-            if (!ProtobufReader.TryReadField(ref fields, out var field, out _, out var content))
-                return null;
-
-            switch (field)
+            switch (reader.Field)
             {
                 case Messages.PackedMessage.PayloadFieldNumber:
-                    payload = content;
+                    payload = reader.ContentIn(fields);
                     break;
-                case Messages.PackedMessage.TypeFieldNumber or Messages.PackedMessage.ClientIdFieldNumber when !Utf8.IsValid(content.Span):
+                case Messages.PackedMessage.TypeFieldNumber or Messages.PackedMessage.ClientIdFieldNumber when !Utf8.IsValid(reader.Content):
                     return null;
                 case Messages.PackedMessage.TypeFieldNumber:
-                    type = Encoding.UTF8.GetString(content.Span);
+                    type = Encoding.UTF8.GetString(reader.Content);
                     break;
                 case Messages.PackedMessage.ClientIdFieldNumber:
-                    clientId = content.IsEmpty ? null : Encoding.UTF8.GetString(content.Span);
+                    clientId = reader.Content.IsEmpty ? null : Encoding.UTF8.GetString(reader.Content);
                     break;
             }
         }
 
-        return type.Length > EnvelopeBody.MaxTypeLength
+        return !reader.IsAtEnd || type.Length > EnvelopeBody.MaxTypeLength
             ? null
             : before with { Sequence = before.Sequence + 1, Type = type, Payload = payload, ClientId = clientId };
     }

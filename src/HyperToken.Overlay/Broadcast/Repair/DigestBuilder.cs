@@ -117,7 +117,7 @@ internal sealed class DigestBuilder
         if (messages.Length == 1)
         {
             var message = messages[0];
-            _streams.Add(new StreamRanges(message.Stream, Millis(message.AgeAt(now).TotalMilliseconds), message.Envelope.Alone));
+            _streams.Add(new StreamRanges(message.Stream, Millis(message.AgeAt(now).TotalMilliseconds), message.Alone));
             return;
         }
 
@@ -132,7 +132,7 @@ internal sealed class DigestBuilder
             }
 
             (youngest, oldest) = (Math.Min(youngest, age), Math.Max(oldest, age));
-            var range = message.Envelope.Range;
+            var range = message.Range;
             if (_ranges.Count > 0 && _ranges[^1].Last + 1 == range.First)
                 _ranges[^1] = _ranges[^1] with { Last = range.Last };
             else

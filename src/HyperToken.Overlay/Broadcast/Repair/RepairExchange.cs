@@ -171,10 +171,10 @@ internal sealed class RepairExchange : IPeerFeature
         for (var place = 0; place < _memory.Window.Count; place++)
         {
             var message = _memory.Window[place];
-            if (!wanted.AnyIn(message.Envelope))
+            if (!wanted.AnyIn(message))
                 continue;
 
-            if (_budget.TrySend(from.Id, message.Envelope.Length) && _memory.MayPassOn(message))
+            if (_budget.TrySend(from.Id, message.Length) && _memory.MayPassOn(message))
             {
                 _counters.Served += message.Count;
                 _counters.PayloadsSent += message.Count;

@@ -97,6 +97,6 @@ internal readonly struct WantedMessages
         return new WantedMessages(streams);
     }
 
-    public bool AnyIn(Envelope envelope) =>
-        _streams.TryGetValue(envelope.Stream, out var ranges) && AscendingRanges.Overlap(ranges, envelope.Range);
+    public bool AnyIn(HeldMessage message) =>
+        _streams.TryGetValue(message.Stream, out var ranges) && AscendingRanges.Overlap(ranges, message.Range);
 }

@@ -143,7 +143,7 @@ internal sealed class SenderLack
 
         for (var i = places.First; i < places.End; i++)
         {
-            if (AscendingRanges.Cover(streams[i].Ranges, message.Envelope.Range))
+            if (AscendingRanges.Cover(streams[i].Ranges, message.Range))
                 return true;
         }
 

@@ -20,13 +20,20 @@ internal sealed class OwnBroadcasts
     /// <summary>The number of envelopes whose acknowledgements the next one may have to wait for.</summary>
     public int UnderWay { get; private set; }
 
+    /// <summary>The envelopes that some receiver which still answers has yet to acknowledge, without chunks.</summary>
+    public (int Envelopes, int Bytes) Awaited { get; private set; }
+
     /// <summary>Records that this peer has published a message. The next one does not wait for chunks of large messages.</summary>
     public void Published(TreeMessage message)
     {
         message.IsOwnUnacknowledged = true;
-        message.IsOwnUnderWay = !message.Held.IsChunk;
+        message.IsOwnUnderWay = message.IsOwnAwaited = !message.Held.IsChunk;
         Unacknowledged += message.Held.Count;
-        UnderWay += message.IsOwnUnderWay ? 1 : 0;
+        if (message.Held.IsChunk)
+            return;
+
+        UnderWay++;
+        Awaited = (Awaited.Envelopes + 1, Awaited.Bytes + message.Length);
     }
 
     /// <summary>Lets the next message go, once enough regions have acknowledged this one or are silent.</summary>
@@ -35,7 +42,15 @@ internal sealed class OwnBroadcasts
     /// <param name="now">The current time.</param>
     public void Progressed(TreeMessage message, bool hasAnswered, Instant now)
     {
-        if (!message.IsOwnUnderWay || !message.IsMostlyAcknowledged)
+        if (!message.IsOwnAwaited)
+            return;
+
+        var expected = message.Expected;
+        if (expected == 0)
+            (message.IsOwnAwaited, Awaited) = (false, (Awaited.Envelopes - 1, Awaited.Bytes - message.Length));
+
+        // Half of the regions are enough for the window, so that a few slow peers make no difference to it.
+        if (!message.IsOwnUnderWay || 2 * expected >= message.Regions.Count)
             return;
 
         if (hasAnswered)

@@ -96,6 +96,10 @@ internal sealed partial class TreeBroadcasts
     {
         if (_checks.TryFail(from, want.Id, turn.Now) is { } lost)
         {
+            // In a flood the message may have left the memory since.
+            if (_memory.Find(want.Id) is null)
+                return;
+
             var again = new RegionTask(MessageFor(lost.Message.Held, lost.Message.Header), from, lost.Region.Length, lost.IsComplete);
             _failover.Begin(again, from, turn);
             return;

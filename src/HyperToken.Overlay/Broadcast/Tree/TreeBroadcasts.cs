@@ -240,7 +240,7 @@ internal sealed partial class TreeBroadcasts
 
     /// <summary>A payload sent to a dead peer wastes its bytes, while an offer costs a round trip. Only large payloads are worth that.</summary>
     private ServeMode ModeFor(HeldMessage held) =>
-        held.Envelope.Length >= _settings.OfferFirstBytes ? ServeMode.Offer : ServeMode.Send;
+        held.Length >= _settings.OfferFirstBytes ? ServeMode.Offer : ServeMode.Send;
 
     private static TreeMessage MessageFor(HeldMessage held, in HopHeader header)
     {

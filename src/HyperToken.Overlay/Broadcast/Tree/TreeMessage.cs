@@ -11,6 +11,7 @@ internal sealed class TreeMessage
     {
         Held = held;
         Header = header;
+        Length = held.Length;
     }
 
     public HeldMessage Held { get; }
@@ -30,10 +31,11 @@ internal sealed class TreeMessage
     /// <summary>Whether this peer published the message, and the next one may have to wait for its acknowledgements.</summary>
     public bool IsOwnUnderWay { get; set; }
 
-    /// <summary>
-    /// Whether less than half of the regions are still expected to acknowledge the message. So a few slow peers make no difference.
-    /// </summary>
-    public bool IsMostlyAcknowledged
+    /// <summary>Whether this peer published the message, and a region that is not silent has yet to acknowledge it.</summary>
+    public bool IsOwnAwaited { get; set; }
+
+    /// <summary>The number of regions that are still expected to acknowledge the message.</summary>
+    public int Expected
     {
         get
         {
@@ -41,9 +43,12 @@ internal sealed class TreeMessage
             foreach (var region in Regions)
                 expected += region is { IsSilent: false, Phase: not (RegionPhase.Served or RegionPhase.Awaited) } ? 1 : 0;
 
-            return 2 * expected < Regions.Count;
+            return expected;
         }
     }
+
+    /// <summary>The length that was counted for the message while it is awaited. A late signature makes it longer.</summary>
+    public int Length { get; }
 
     /// <summary>Acknowledged broadcast: the count of reached peers. Null for other broadcasts.</summary>
     public ReachTally? Reach { get; set; }

@@ -34,12 +34,14 @@ internal sealed class BroadcastReceiver
 
     public Instant NextDeadline => _inbox.NextDeadline;
 
-    public void Hear(EnvelopeBody broadcast)
+    /// <summary>Takes a broadcast, and the object in it if that is for subscribers.</summary>
+    public void Hear(EnvelopeBody broadcast, TopicMessage? message)
     {
-        if (_subscribers.IsWantedAtOnce && TopicMessage.TryReadForSubscribers(broadcast) is { } message)
-            Deliver(message, isAtOnce: true);
+        // Serializers may hand out the content itself, so the subscribers that get it in order need a copy.
+        if (_subscribers.IsWantedAtOnce && message is not null)
+            Deliver(message with { Content = message.Content.ToArray() }, isAtOnce: true);
 
-        _inbox.Hear(broadcast, _context.Now, _deliverInOrder);
+        _inbox.Hear(broadcast, message, _context.Now, _deliverInOrder);
     }
 
     public void Advance()

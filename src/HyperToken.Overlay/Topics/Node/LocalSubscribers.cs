@@ -12,6 +12,10 @@ internal sealed class LocalSubscribers(TopicRouter router)
     private readonly PatternIndex<Registration> _patterns = new();
     private readonly List<HostRef> _found = [];
     private readonly HashSet<HostRef> _foundByPattern = [];
+
+    /// <summary>The search whose result <see cref="_found"/> still holds. Objects of one topic mostly come in a row.</summary>
+    private (string Topic, bool? IsAtOnce)? _lastSearch;
+
     private ulong _lastMember;
     private int _atOnce;
 
@@ -81,6 +85,10 @@ internal sealed class LocalSubscribers(TopicRouter router)
     /// <param name="isAtOnce">Chooses those that want objects at once, or those that want them in order. Null chooses both.</param>
     public ReadOnlySpan<HostRef> Of(string topic, bool? isAtOnce)
     {
+        if (_lastSearch == (topic, isAtOnce))
+            return CollectionsMarshal.AsSpan(_found);
+
+        _lastSearch = (topic, isAtOnce);
         _found.Clear();
         _foundByPattern.Clear();
         var direct = _audiences.GetValueOrDefault(new Registration(RegistrationKind.Topic, topic))?.Subscribers;
@@ -106,6 +114,7 @@ internal sealed class LocalSubscribers(TopicRouter router)
     /// <summary>Returns all subscribers under a registration, or each in turn. The next search overwrites them.</summary>
     public ReadOnlySpan<HostRef> Under(Registration registration, bool isForAll)
     {
+        _lastSearch = null;
         _found.Clear();
         if (_audiences.TryGetValue(registration, out var audience))
         {
@@ -117,8 +126,11 @@ internal sealed class LocalSubscribers(TopicRouter router)
     }
 
     /// <summary>A named subscription counts once, although its next subscriber comes before the last one goes.</summary>
-    private void Register(Registration registration, Audience audience) =>
+    private void Register(Registration registration, Audience audience)
+    {
+        _lastSearch = null;
         router.Register(registration, Math.Min(audience.Subscribers.Count, registration.Kind == RegistrationKind.Named ? 1 : int.MaxValue));
+    }
 
     /// <summary>Callers do not know the number that a member of a group has.</summary>
     private Registration? Find(Registration wanted, HostRef subscriber) => _bySubscriber.GetValueOrDefault(subscriber) switch

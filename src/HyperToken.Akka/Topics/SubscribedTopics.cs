@@ -1,0 +1,26 @@
+using System.Collections.Concurrent;
+using HyperToken.Overlay.Topics;
+
+namespace HyperToken.Topics;
+
+/// <summary>
+/// The topics to which anybody on this node has ever subscribed. Publishers look here, so that their other objects need not pass the
+/// topics' actor. Any thread may use it.
+/// </summary>
+internal sealed class SubscribedTopics
+{
+    private const int MaxTopics = 1024;
+
+    private readonly ConcurrentDictionary<string, bool> _topics = new();
+    private volatile bool _mayBeAny;
+
+    public void Add(Registration registration)
+    {
+        if (registration.Kind == RegistrationKind.Pattern || _mayBeAny || _topics.Count >= MaxTopics)
+            _mayBeAny = true;
+        else
+            _topics.TryAdd(registration.Name, true);
+    }
+
+    public bool MayInclude(string topic) => _mayBeAny || _topics.ContainsKey(topic);
+}

@@ -1,0 +1,77 @@
+namespace HyperToken.Overlay.Broadcast.Repair;
+
+/// <summary>
+/// Moves the bytes of a busy peer's older messages into blocks that it uses again and again. Left on the heap, each envelope would be
+/// copied twice by the garbage collector, and would lie there dead until the next full collection: that doubles a peer's memory.
+/// </summary>
+internal sealed class MessageArchive(MessageRing window)
+{
+    /// <summary>The newest messages stay where they are, because they may have to be sent again. A quiet peer has no others.</summary>
+    private const int YoungBytes = 2 << 20;
+
+    private const int BlockBytes = 1 << 20;
+
+    /// <summary>Longer envelopes would leave too much of a block unused.</summary>
+    private const int MaxEnvelopeBytes = BlockBytes / 16;
+
+    /// <summary>The blocks in use, oldest first. Messages leave the window in the same order.</summary>
+    private readonly Queue<Block> _blocks = [];
+
+    private Block? _last;
+    private byte[]? _spare;
+
+    /// <summary>The place of the oldest young message, counted from the first that was ever in the window.</summary>
+    private long _firstYoung;
+
+    private long _youngBytes;
+
+    public void OnAdded(HeldMessage message) => _youngBytes += message.Length;
+
+    /// <summary>Call it right after the oldest message has left the window.</summary>
+    public void OnRemoved(HeldMessage message)
+    {
+        if (window.Gone > _firstYoung)
+            (_firstYoung, _youngBytes) = (window.Gone, _youngBytes - message.Length);
+
+        message.LeaveArchive();
+        if (!_blocks.TryPeek(out var oldest) || oldest.End > window.Gone)
+            return;
+
+        _blocks.Dequeue();
+        (_spare, _last) = _blocks.Count > 0 ? (oldest.Bytes, _last) : (null, null);
+    }
+
+    /// <summary>Archives the messages that are no longer young.</summary>
+    public void Advance()
+    {
+        while (_youngBytes > YoungBytes && _firstYoung < window.Gone + window.Count)
+        {
+            var message = window[(int)(_firstYoung++ - window.Gone)];
+            _youngBytes -= message.Length;
+            if (message.Length <= MaxEnvelopeBytes)
+                message.MoveTo(Reserve(message.Envelope.Bytes.Length));
+        }
+    }
+
+    private Memory<byte> Reserve(int length)
+    {
+        if (_last is null || _last.Used + length > BlockBytes)
+        {
+            _blocks.Enqueue(_last = new Block(_spare ?? GC.AllocateUninitializedArray<byte>(BlockBytes)));
+            _spare = null;
+        }
+
+        (_last.Used, _last.End) = (_last.Used + length, _firstYoung);
+        return _last.Bytes.AsMemory(_last.Used - length, length);
+    }
+
+    private sealed class Block(byte[] bytes)
+    {
+        public byte[] Bytes => bytes;
+
+        public int Used { get; set; }
+
+        /// <summary>The place after that of its last message.</summary>
+        public long End { get; set; }
+    }
+}

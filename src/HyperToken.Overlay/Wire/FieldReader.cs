@@ -1,0 +1,76 @@
+using System.Runtime.CompilerServices;
+using Google.Protobuf;
+
+namespace HyperToken.Overlay.Wire;
+
+/// <summary>Goes through the fields of a protobuf message where they are. The generated parser would copy each of them.</summary>
+internal ref struct FieldReader(ReadOnlySpan<byte> bytes)
+{
+    private const int MaxNumberBytes = 10;
+    private const int MaxField = (1 << 29) - 1;
+
+    private readonly ReadOnlySpan<byte> _bytes = bytes;
+    private int _start;
+
+    public int Field { get; private set; }
+
+    public WireFormat.WireType Type { get; private set; }
+
+    /// <summary>The field's value if it is a varint, or the length of its content.</summary>
+    public ulong Number { get; private set; }
+
+    /// <summary>The position after the field.</summary>
+    public int End { get; private set; }
+
+    /// <summary>Whether all fields were read. If <see cref="MoveNext"/> has failed before, the message is malformed.</summary>
+    public readonly bool IsAtEnd => End == _bytes.Length;
+
+    /// <summary>The field's content. A number of fixed length comes as content.</summary>
+    public readonly ReadOnlySpan<byte> Content => _bytes[_start..End];
+
+    /// <summary>Returns the content as a part of the memory that holds the message.</summary>
+    public readonly ReadOnlyMemory<byte> ContentIn(ReadOnlyMemory<byte> message) => message[_start..End];
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public bool MoveNext()
+    {
+        var at = End;
+
+        // The generated parser, which peers of version 0.1 use, reads other fields from numbers out of range, or none.
+        if (!TryReadNumber(ref at, out var tag) || tag >> 3 is 0 or > MaxField)
+            return false;
+
+        var (type, number) = ((WireFormat.WireType)(tag & 7), 0UL);
+        if (type is WireFormat.WireType.Varint or WireFormat.WireType.LengthDelimited && !TryReadNumber(ref at, out number))
+            return false;
+
+        var length = type switch
+        {
+            WireFormat.WireType.Varint => 0UL,
+            WireFormat.WireType.LengthDelimited => number,
+            WireFormat.WireType.Fixed32 => 4UL,
+            WireFormat.WireType.Fixed64 => 8UL,
+            _ => ulong.MaxValue,
+        };
+        if (length > (ulong)(_bytes.Length - at))
+            return false;
+
+        (Field, Type, Number, _start, End) = ((int)(tag >> 3), type, number, at, at + (int)length);
+        return true;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private readonly bool TryReadNumber(ref int at, out ulong number)
+    {
+        number = 0;
+        for (var shift = 0; shift < 7 * MaxNumberBytes && at < _bytes.Length; shift += 7)
+        {
+            var part = _bytes[at++];
+            number |= (ulong)(part & 0x7F) << shift;
+            if (part <= 0x7F)
+                return true;
+        }
+
+        return false;
+    }
+}
