@@ -113,6 +113,20 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         return TryQueue(frame, now);
     }
 
+    /// <remarks>Only in a cluster: a supernode would write to hundreds of leaves one after the other.</remarks>
+    public bool TrySendAlone(in EncodedFrame frame, Instant now)
+    {
+        if (Trust != LinkTrust.Cluster || !IsOpen)
+            return TrySend(frame, now);
+
+        Used(now);
+        var offer = _queue.Add(frame);
+        if (offer == LinkQueue.Offer.Wake || _ackDelay!.TryTakeOver())
+            _ = WriteAsync();
+
+        return offer != LinkQueue.Offer.Closed;
+    }
+
     /// <summary>Probes a silent other side. Returns false if it has not answered.</summary>
     public bool LookForLife()
     {

@@ -47,7 +47,8 @@ internal sealed class FanOutSink(PeerClock clock, Action<Action<ILink>> onFull, 
             var (packs, now) = (Grab(_in), _clock.Now);
             foreach (var (link, frame) in packs.Copies)
             {
-                if (!link.TrySend(FrameCodec.Encode(frame) with { Decoded = frame }, now))
+                var bytes = FrameCodec.Encode(frame) with { Decoded = frame };
+                if (!(packs.IsShort ? link.TrySendAlone(bytes, now) : link.TrySend(bytes, now)))
                     _onClosed(link.Remote, frame);
                 else if (!_links.Contains(link))
                     _links.Add(link);

@@ -34,7 +34,6 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
     private PackStream.Notice? _lastNotice;
     private OutgoingPacks _packs = new();
     private OutgoingPacks _pushed = new() { IsSent = true };
-    private int _bytes;
     private bool _hasMore;
     private bool? _isHeldBack;
 
@@ -121,7 +120,7 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
         for (var left = Room.Messages; left > 0 && _packs.Copies.Count == 0 && Room.IsLeft && _queue.TryTake(out var publication); left--)
             Publish(publication, now);
 
-        while (_bytes < ElementBytes && peer.PackDueAt <= now)
+        while (_packs.Bytes < ElementBytes && peer.PackDueAt <= now)
         {
             peer.SendPack(now, this);
             _admission.SentTo = peer.LastSentTo;
@@ -129,7 +128,7 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
 
         if (_packs.Copies.Count > 0)
         {
-            (_lastNotice, _pushed, _packs, _bytes) = (null, _packs, new OutgoingPacks(), 0);
+            (_lastNotice, _pushed, _packs) = (null, _packs, new OutgoingPacks());
             demand.Push(_pushed);
         }
 
@@ -208,8 +207,7 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
         if (frame is BroadcastFrame payload && links.Find(to.Id) is { IsOpen: true } link)
         {
             blueprint.Observer?.ReportSent(payload);
-            _bytes += _packs.Copies is [.., var last] && last.Frame.Envelope == payload.Envelope ? 0 : payload.Envelope.Length;
-            _packs.Copies.Add((link, payload));
+            _packs.Add(link, payload);
         }
         else
         {

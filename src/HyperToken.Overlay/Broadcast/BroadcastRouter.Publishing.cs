@@ -26,9 +26,14 @@ public sealed partial class BroadcastRouter
     internal int Unsent => _memory.Unsent?.Count ?? 0;
 
     /// <summary>The time from which the host should send the next pack. Every input may change it.</summary>
-    internal Instant PackDueAt(TimeSpan linger) => UnderWay < _window.Size ? _memory.Unsent!.DueAt(linger) : Instant.Never;
+    internal Instant PackDueAt(TimeSpan linger) =>
+        UnderWay < _window.Size ? _memory.Unsent!.DueAt(linger, Overload) : Instant.Never;
 
     private int UnderWay => _tree.Own.UnderWay + _uplink.UnderWay;
+
+    /// <summary>How long packets stand in queues. Then more and shorter packs would make them later still.</summary>
+    private TimeSpan Overload =>
+        _queues?.DelayAt(_memory.Unsent!.LastLeftAt) ?? (UnderWay > 0 && _tree.Timeouts.AreLate ? _tree.Timeouts.Lateness : TimeSpan.Zero);
 
     /// <summary>Whether <see cref="BroadcastProgressed"/> signals will follow for a message of this peer, because it is large.</summary>
     public bool IsSending(in MessageId id) => _large.Own.Contains(id);

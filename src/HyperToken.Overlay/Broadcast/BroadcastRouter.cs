@@ -27,6 +27,7 @@ public sealed partial class BroadcastRouter : IPeerFeature
     private readonly LargeMessages _large;
     private readonly Forwarder _forwarder;
     private readonly PublishWindow _window = new();
+    private readonly ClusterQueues? _queues;
 
     // Allocated on first use: only supernodes need the first, and only leaves the second.
     private LeafService? _leaves;
@@ -70,7 +71,7 @@ public sealed partial class BroadcastRouter : IPeerFeature
     internal bool DelaysAcks
     {
         get => _tree.DelaysAcks;
-        init => _tree.DelaysAcks = value;
+        init => (_tree.DelaysAcks, _queues) = (value, value ? new ClusterQueues() : null);
     }
 
     /// <summary>The large messages of others of which some chunks are missing.</summary>

@@ -41,12 +41,17 @@ internal sealed class AckDelay : IDisposable
     /// <summary>Wakes the writer if acknowledgements are held back.</summary>
     public void Release()
     {
+        if (TryTakeOver())
+            _wakeWriter();
+    }
+
+    /// <summary>Returns true if acknowledgements were held back. Then the caller has to run the writer.</summary>
+    public bool TryTakeOver()
+    {
         lock (_lock)
         {
-            if (_held > 0)
-                _wakeWriter();
-
-            _held = 0;
+            (var wereHeld, _held) = (_held > 0, 0);
+            return wereHeld;
         }
     }
 

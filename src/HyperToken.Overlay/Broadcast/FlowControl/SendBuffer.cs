@@ -11,6 +11,11 @@ internal sealed class SendBuffer
     /// <summary>Enough to keep a publisher going between two turns of its peer. A crash of the process loses what is here.</summary>
     public static readonly PublishRoom Capacity = new(Messages: 16 * Pack.MaxMessages, Bytes: 256 << 10);
 
+    /// <summary>With this many messages, the packet is only a small part of a pack's cost.</summary>
+    private const int EnoughMessages = 8;
+
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(100);
+
     /// <summary>The longest time for which a pack waits for the rest of its <see cref="CommitGroup"/>.</summary>
     private static readonly TimeSpan CommitWait = TimeSpan.FromMilliseconds(5);
 
@@ -31,6 +36,8 @@ internal sealed class SendBuffer
     /// </summary>
     public int CommitGroup { get; set; }
 
+    private bool IsNextPackFull => Count >= Pack.MaxMessages || !Pack.Fits(_messages.Peek()) || CountOfNextPack() < Count;
+
     public void Add(EnvelopeBody message)
     {
         _messages.Enqueue(message);
@@ -39,12 +46,14 @@ internal sealed class SendBuffer
 
     /// <summary>Returns the time from which the next pack may leave.</summary>
     /// <param name="linger">The time after the last pack for which one that is not full waits.</param>
-    public Instant DueAt(TimeSpan linger)
+    /// <param name="overload">The time that packets stand in queues. A short pack waits as long after the last one.</param>
+    public Instant DueAt(TimeSpan linger, TimeSpan overload)
     {
         var wait = Count < CommitGroup && linger < CommitWait ? CommitWait : linger;
-        return wait == TimeSpan.Zero || CountOfNextPack() < Count || Count == Pack.MaxMessages || !Pack.Fits(_messages.Peek())
-            ? Instant.Zero
-            : LastLeftAt + wait;
+        if (Count < EnoughMessages && overload > wait)
+            wait = overload < MaxPause ? overload : MaxPause;
+
+        return wait == TimeSpan.Zero || IsNextPackFull ? Instant.Zero : LastLeftAt + (wait > linger ? wait : linger);
     }
 
     /// <summary>Removes and returns the messages of the next pack, or one that is too long for a pack.</summary>
