@@ -12,8 +12,9 @@ namespace HyperToken;
 public sealed partial class HyperTokenPeer
 {
     /// <summary>
-    /// Publishes a message to every peer. The task ends when the message is on its way, or the first parts of a large one: the links have accepted it, or it
-    /// leaves with the next pack. The task waits while most links are full, and until the peer's log file has the message, if there is one.
+    /// Publishes a message to every peer. While the peer has room, the task ends at once, and the message leaves with the next pack. It
+    /// waits while the network cannot keep up, until the first parts of a large message are on their way, and until the peer's log file has
+    /// the message, if there is one.
     /// </summary>
     /// <param name="type">The application's name for the kind of message, at most 256 characters.</param>
     /// <param name="payload">The content, at most <c>hypertoken.broadcast.max-payload</c>. Must not be changed afterwards.</param>

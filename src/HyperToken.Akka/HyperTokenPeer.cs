@@ -10,6 +10,7 @@ using HyperToken.Overlay.Records;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Peers;
 using HyperToken.Seeds;
+using HyperToken.Topics;
 
 namespace HyperToken;
 
@@ -149,7 +150,10 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     /// <summary>Stops the peer at once, as a crash would, without a word to its neighbours.</summary>
     public async Task KillAsync()
     {
-        // Callers were promised that the messages in the send buffer are on their way.
+        // Callers were promised that their messages are on their way.
+        if (_memory.Topics is { } topics && Settings.SelectiveTopics.Count > 0)
+            await AskUnlessStoppedAsync(topics.Actor, new TopicHost.SendAdmitted()).ConfigureAwait(false);
+
         Actor.Tell(PeerRequests.SendPack.Instance, ActorRefs.NoSender);
         await Actor.GracefulStop(_timeout).ConfigureAwait(false);
         await Log.Closed.WaitAsync(_timeout).ConfigureAwait(false);

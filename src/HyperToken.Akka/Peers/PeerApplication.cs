@@ -169,6 +169,8 @@ internal sealed class PeerApplication
                 _publisher.SendAtOnce(now);
                 return true;
             case PeerRequests.Send send:
+                // The receiver should get the caller's earlier broadcasts first.
+                _publisher.SendAtOnce(now);
                 _sends[_peer.Send(send.Target, send.Type, send.Payload, now, output, send.ClientId)] = caller;
                 return true;
             case PeerRequests.FindNode find:

@@ -24,7 +24,7 @@ internal static class PeerRequests
         public static readonly Maintain Instance = new();
     }
 
-    /// <summary>Gives the open pack to the links now. Not answered.</summary>
+    /// <summary>Gives the send buffer to the links now. Not answered.</summary>
     internal sealed record SendPack : IDeadLetterSuppression, INoSerializationVerificationNeeded
     {
         public static readonly SendPack Instance = new();

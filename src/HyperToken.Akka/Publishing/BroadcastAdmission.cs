@@ -5,11 +5,22 @@ using HyperToken.Peers;
 namespace HyperToken.Publishing;
 
 /// <summary>Numbers a broadcast in its caller's thread. A caller that waits for more, such as a file or a count, waits for the actor.</summary>
-internal sealed class BroadcastAdmission(OwnMessages messages, PeerBlueprint blueprint) : IAdmission
+internal sealed class BroadcastAdmission : IAdmission
 {
     private const int Unknown = -1;
 
+    private readonly OwnMessages _messages;
+    private readonly PeerBlueprint _blueprint;
     private volatile int _sentTo = Unknown;
+    private ulong _lastNumber;
+
+    public BroadcastAdmission(OwnMessages messages, PeerBlueprint blueprint)
+    {
+        (_messages, _blueprint) = (messages, blueprint);
+
+        // The peer's actor numbers broadcasts too.
+        messages.SharedCounter = () => Interlocked.Increment(ref _lastNumber);
+    }
 
     /// <summary>The number of contacts that the next pack goes to, or null if they may be others than those of the last one.</summary>
     public int? SentTo
@@ -19,15 +30,16 @@ internal sealed class BroadcastAdmission(OwnMessages messages, PeerBlueprint blu
 
     public bool TryAdmit(Publication publication)
     {
-        var (sentTo, settings) = (_sentTo, blueprint.Settings.Peer);
-        var endsEarly = publication is PlainPublication { OnDisk: null } || (publication is ReceiptedPublication { OnDisk: null } && sentTo != Unknown);
-        if (!endsEarly || settings.HasLogFile || publication.Progress is not null || publication.IsPatient
-            || !messages.MayBuffer(publication.Type, publication.Payload))
+        var sentTo = _sentTo;
+        var needsOnlyRoom = publication is PlainPublication || (publication is ReceiptedPublication && sentTo != Unknown);
+        if (!needsOnlyRoom || publication is not { OnDisk: null, Progress: null, IsPatient: false } || _blueprint.Settings.Peer.HasLogFile
+            || !_messages.MayBuffer(publication.Type, publication.Payload))
             return false;
 
-        var message = publication.Message = messages.Compose(publication.Type, publication.PayloadToKeep(), target: null, blueprint.Clock.Now);
+        var message = _messages.Compose(publication.Type, publication.PayloadToKeep(), target: null, _blueprint.Clock.Now);
+        publication.Message = message;
         if (publication.Echo is OwnObjectBroadcast echo)
-            blueprint.Memory.Topics!.TellOfOwn(echo);
+            _blueprint.Memory.Topics!.TellOfOwn(echo);
 
         publication.Succeed(message, sentTo);
         return true;

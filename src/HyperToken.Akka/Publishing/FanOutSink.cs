@@ -44,17 +44,14 @@ internal sealed class FanOutSink(PeerClock clock, Action<Action<ILink>> onFull, 
 
         public override void OnPush()
         {
-            var (packs, now) = (Grab(_in), _clock.Now);
-            foreach (var (link, frame) in packs.Copies)
+            var packs = Grab(_in);
+            packs.Send(_clock.Now, _onClosed);
+            foreach (var (link, _) in packs.Copies)
             {
-                var bytes = FrameCodec.Encode(frame) with { Decoded = frame };
-                if (!(packs.IsShort ? link.TrySendAlone(bytes, now) : link.TrySend(bytes, now)))
-                    _onClosed(link.Remote, frame);
-                else if (!_links.Contains(link))
+                if (!_links.Contains(link))
                     _links.Add(link);
             }
 
-            packs.IsSent = true;
             if (!PullIfRoom())
                 _onFull(GetAsyncCallback<ILink>(AddLink));
         }

@@ -1,4 +1,6 @@
 using HyperToken.Links;
+using HyperToken.Overlay;
+using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Publishing;
@@ -6,9 +8,11 @@ namespace HyperToken.Publishing;
 /// <summary>An element of a peer's stream: the packs that were ready, each with the links that the core has chosen for it.</summary>
 internal sealed class OutgoingPacks
 {
+    /// <summary>With so little to write, other threads would be no help.</summary>
     private const int ShortBytes = 4 << 10;
 
-    private volatile bool _isSent;
+    private readonly Lock _lock = new();
+    private bool _isSent;
 
     /// <summary>A frame for each pack and link. The frames of a pack share its bytes.</summary>
     public List<(ILink Link, BroadcastFrame Frame)> Copies { get; } = [];
@@ -16,19 +20,29 @@ internal sealed class OutgoingPacks
     /// <summary>The length of the packs, each counted once.</summary>
     public int Bytes { get; private set; }
 
-    /// <summary>Whether there is so little to write that other threads would be no help.</summary>
-    public bool IsShort => Bytes <= ShortBytes;
-
-    /// <summary>Whether the links have the frames.</summary>
-    public bool IsSent
-    {
-        get => _isSent;
-        set => _isSent = value;
-    }
-
     public void Add(ILink link, BroadcastFrame frame)
     {
         Bytes += Copies is [.., var last] && last.Frame.Envelope == frame.Envelope ? 0 : frame.Envelope.Length;
         Copies.Add((link, frame));
+    }
+
+    /// <summary>Gives the links their frames, unless that is done. The peer's actor does it itself if it cannot wait for the stream.</summary>
+    /// <param name="now">The current time.</param>
+    /// <param name="onClosed">Called with each frame whose link has closed since the core chose it.</param>
+    public void Send(Instant now, Action<Contact, Frame> onClosed)
+    {
+        lock (_lock)
+        {
+            if (_isSent)
+                return;
+
+            _isSent = true;
+            foreach (var (link, frame) in Copies)
+            {
+                var bytes = FrameCodec.Encode(frame) with { Decoded = frame };
+                if (!(Bytes <= ShortBytes ? link.TrySendAlone(bytes, now) : link.TrySend(bytes, now)))
+                    onClosed(link.Remote, frame);
+            }
+        }
     }
 }

@@ -33,9 +33,9 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
     private PackStream? _stream = new(self, blueprint.Clock, blueprint.Materializer);
     private PackStream.Notice? _lastNotice;
     private OutgoingPacks _packs = new();
-    private OutgoingPacks _pushed = new() { IsSent = true };
+    private OutgoingPacks _pushed = new();
     private bool _hasMore;
-    private bool? _isHeldBack;
+    private bool _isHeldBack = true;
 
     /// <summary>Whether messages are on their way through the stream, with nothing to hold them back.</summary>
     public bool IsFlowing => _stream is not null && (_lastNotice is null || _hasMore);
@@ -104,10 +104,10 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
 
         var room = Room;
         _queue.Open(_admission, room);
-        if (_isHeldBack != !room.IsLeft)
-            _queue.SetHeldBack(!room.IsLeft);
 
-        _isHeldBack = !room.IsLeft;
+        // A send buffer that waits for the stream's next demand is full only for a moment.
+        if (_lastNotice is not null && _isHeldBack != !room.IsLeft)
+            _queue.SetHeldBack(_isHeldBack = !room.IsLeft);
 
         // Otherwise the next demand or acknowledgement brings the next turn.
         _hasMore = _lastNotice is PackStream.Demand && room.IsLeft && !_queue.TrySleep(self);
@@ -180,7 +180,7 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
             return;
 
         // This caller is promised that the links have the message.
-        peer.SendAllPacks(now, this);
+        SendAtOnce(now);
         if (peer.IsSending(message.Id))
             _progress.Add(message.Id, progress);
         else
@@ -219,12 +219,10 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
 
     void IPeerOutput.Deliver(EnvelopeBody body, int hops) => output.Deliver(body, hops);
 
-    /// <summary>Gives the links what has its number, without waiting for the stream. If that sends its packs just now, receivers drop the copy.</summary>
+    /// <summary>Gives the links what has its number, without waiting for the stream.</summary>
     public void SendAtOnce(Instant now)
     {
-        if (_stream is not null && _lastNotice is null && !_pushed.IsSent)
-            _pushed.Copies.ForEach(copy => output.Send(copy.Link.Remote, copy.Frame));
-
+        _pushed.Send(now, output.Send);
         TakeAdmitted();
         peer.SendAllPacks(now, output);
     }

@@ -12,7 +12,10 @@ public sealed partial class HyperTokenTopics
 {
     private static readonly TimeSpan AskLimit = TimeSpan.FromSeconds(5);
 
-    /// <summary>Publishes an object. The task ends when it is on its way, and in this node's log file if there is one; it waits while most links are full.</summary>
+    /// <summary>
+    /// Publishes an object. The task ends at once while the node has room. It waits while the network cannot keep up, and until the node's
+    /// log file has the object, if there is one.
+    /// </summary>
     /// <param name="topic">The topic.</param>
     /// <param name="message">The object.</param>
     /// <param name="sender">The sender that subscribers see; by default the actor that calls this, as with <c>Tell</c>.</param>

@@ -7,7 +7,6 @@ using HyperToken.Handlers;
 using HyperToken.Links;
 using HyperToken.Log;
 using HyperToken.Overlay;
-using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wire;
@@ -35,9 +34,7 @@ internal sealed class TopicHost : ComponentHost
     private readonly TaskCompletionSource _overflowed = new();
     private readonly bool _hasFile;
     private readonly bool _hasSelectiveTopics;
-    private readonly Queue<Publication> _admitted = [];
-    private volatile RoutedAdmission? _admission;
-    private int _admittedBytes;
+    private readonly AdmittedObjects _admitted;
     private bool _hasMoreToRoute;
 
     /// <summary>
@@ -62,6 +59,7 @@ internal sealed class TopicHost : ComponentHost
         _topics = new TopicComponent(_context, _deliverer, log.HasFile);
         _queue = new PublishQueue(settings.Publish);
         _queue.Pause(true);
+        _admitted = new AdmittedObjects(_queue);
     }
 
     public override Instant NextDeadline => _hasMoreToRoute ? Instant.Zero : base.NextDeadline;
@@ -81,7 +79,7 @@ internal sealed class TopicHost : ComponentHost
             Feeders = host._feeders,
             Slow = host._slow,
         };
-        host._admission = new RoutedAdmission(handle);
+        host._admitted.Topics = handle;
         return handle;
     }
 
@@ -98,8 +96,18 @@ internal sealed class TopicHost : ComponentHost
         if (signal is AddSubscriber { Subscriber.Target: var target }
             && (target as IActorRef ?? (target as Subscriber)?.Feeder?.Actor) is { } subscriber)
             Actor.Watch(subscriber);
+        if (signal is LeaveTopics or SendAdmitted)
+            RouteAdmitted(now);
 
-        base.Handle(signal, now);
+        if (signal is SendAdmitted request)
+        {
+            Advance(now);
+            Signal(new Answer(request.Caller, null));
+        }
+        else
+        {
+            base.Handle(signal, now);
+        }
     }
 
     public override bool TryReceive(object message, IActorRef sender, Instant now)
@@ -140,9 +148,7 @@ internal sealed class TopicHost : ComponentHost
             _queue.Pause(false);
 
         _queue.SetHeldBack(!_topics.HasRoom);
-        if (_admission is { } admission)
-            _queue.Open(admission, _topics.HasRoom ? SendBuffer.Capacity.Less(_admitted.Count, _admittedBytes) : PublishRoom.None);
-
+        _admitted.Open(_topics.HasRoom);
         _hasMoreToRoute = (!_queue.TrySleep(Actor.Self) || _admitted.Count > 0) && _topics.HasRoom;
     }
 
@@ -167,28 +173,20 @@ internal sealed class TopicHost : ComponentHost
         var reason = $"Peer {_context.Self.Id.ShortId} has stopped.";
         _queue.Close(reason);
         if (_admitted.Count + _queue.Count is > 0 and var unsent)
-            Extension.Limits.WarnOf(nameof(RoutedAdmission), $"{reason} {unsent} objects of selective topics were not sent.");
+            Extension.Limits.WarnOf(nameof(AdmittedObjects), $"{reason} {unsent} objects of selective topics were not sent.");
     }
 
     protected override NodeSignal Report() => new TopicsReported(_context.Counters with { });
 
-    private RoutedPublication? TakeNext()
+    /// <summary>Routes the objects whose calls have ended, whatever room there is, because the node is about to go.</summary>
+    private void RouteAdmitted(Instant now)
     {
-        if (_admitted.Count == 0)
-        {
-            foreach (var publication in _queue.TakeAdmitted())
-            {
-                _admitted.Enqueue(publication);
-                _admittedBytes += publication.Payload.Length;
-            }
-        }
-
-        if (!_admitted.TryDequeue(out var next))
-            return _queue.TryTake(out next) ? (RoutedPublication)next : null;
-
-        _admittedBytes -= next.Payload.Length;
-        return (RoutedPublication)next;
+        while (_admitted.TryTake(out var next))
+            Route(next, now);
     }
+
+    private RoutedPublication? TakeNext() =>
+        _admitted.TryTake(out var admitted) ? admitted : _queue.TryTake(out var waiting) ? (RoutedPublication)waiting : null;
 
     private void Route(RoutedPublication publication, Instant now)
     {
@@ -218,6 +216,9 @@ internal sealed class TopicHost : ComponentHost
             || !link.TrySend(FrameCodec.Encode(frame) with { Decoded = frame }, _context.Now))
             Peer.Tell(new PeerRequests.Send(send.To, TopicMessage.MessageType, send.Packet.ToByteArray()), ActorRefs.Nobody);
     }
+
+    /// <summary>Answered when the objects whose calls have ended are on their way.</summary>
+    internal sealed record SendAdmitted : TopicRequest;
 
     /// <summary>Adds a subscriber, and sends an acknowledgement before that gets its first object.</summary>
     internal sealed record AcknowledgedRequest(AddSubscriber Request, object Acknowledgement, IActorRef Receiver, IActorRef Sender)

@@ -27,13 +27,24 @@ public sealed partial class BroadcastRouter
 
     /// <summary>The time from which the host should send the next pack. Every input may change it.</summary>
     internal Instant PackDueAt(TimeSpan linger) =>
-        UnderWay < _window.Size ? _memory.Unsent!.DueAt(linger, Overload) : Instant.Never;
+        UnderWay < _window.Size ? _memory.Unsent!.DueAt(linger, Pause(_memory.Unsent)) : Instant.Never;
+
+    /// <summary>Signs this peer's messages, or null if the peers know each other without signatures.</summary>
+    internal MessageSigner? Signer { get; init; }
 
     private int UnderWay => _tree.Own.UnderWay + _uplink.UnderWay;
 
-    /// <summary>How long packets stand in queues. Then more and shorter packs would make them later still.</summary>
-    private TimeSpan Overload =>
-        _queues?.DelayAt(_memory.Unsent!.LastLeftAt) ?? (UnderWay > 0 && _tree.Timeouts.AreLate ? _tree.Timeouts.Lateness : TimeSpan.Zero);
+    /// <summary>
+    /// How long after the last pack the next one waits for more messages, if it is not full. In a cluster it does so only under overload.
+    /// Elsewhere each pack costs every peer a signature check and a hop of unknown price, which the links here do not feel. So Nagle's rule
+    /// (RFC 896) holds: what is published until the last pack is acknowledged goes together.
+    /// </summary>
+    private TimeSpan Pause(SendBuffer buffer)
+    {
+        var isHeld = buffer.CommitGroup > 0 ? buffer.Count < buffer.CommitGroup : _queues is null && UnderWay > 0;
+        var pause = isHeld ? SendBuffer.AckWait + _tree.Timeouts.Lateness : _queues?.PauseFor(buffer) ?? TimeSpan.Zero;
+        return pause < SendBuffer.MaxPause ? pause : SendBuffer.MaxPause;
+    }
 
     /// <summary>Whether <see cref="BroadcastProgressed"/> signals will follow for a message of this peer, because it is large.</summary>
     public bool IsSending(in MessageId id) => _large.Own.Contains(id);
@@ -81,6 +92,11 @@ public sealed partial class BroadcastRouter
     internal int SendPack(BroadcastPlan plan, Turn turn)
     {
         var messages = _memory.Unsent!.Take(turn.Now);
+
+        // Other members would take its time in the send buffer for a queue, and pause for each other for ever.
+        if (_queues is not null)
+            messages[0] = messages[0] with { CreatedMicros = turn.Now.Micros };
+
         return Publish(Seal(messages, turn), messages[0].Origin, plan, reachLimit: null, first: null, turn);
     }
 
@@ -150,7 +166,7 @@ public sealed partial class BroadcastRouter
     private HeldMessage Seal(EnvelopeBody[] messages, Turn turn)
     {
         var staysUnsigned = _memory.Fresh is null && messages[0].Chunk is null && _memory.Cluster?.IsAmongMembers(turn.Neighbours) == true;
-        var held = _memory.HoldOwn(Envelope.Seal(messages, staysUnsigned ? null : _memory.Signer?.Prove(messages)), messages, turn.Now);
+        var held = _memory.HoldOwn(Envelope.Seal(messages, staysUnsigned ? null : Signer?.Prove(messages)), messages, turn.Now);
         if (staysUnsigned)
             held.Form = MessageForm.OwnUnsigned;
 

@@ -78,7 +78,7 @@ public sealed partial class BroadcastRouter
         held.Hops = header.Hops;
         held.Form = form ?? held.Form;
         if (first.Origin == from.Id && first.Chunk is null && header.Plan != BroadcastPlan.Repair)
-            _queues?.OnArrived(messages[^1], turn.Now);
+            _queues?.OnArrived(first, turn.Now);
 
         foreach (var message in messages)
             Deliver(message, header, turn);

@@ -24,6 +24,8 @@ internal sealed class LogFeed
         for (var i = 0; i < memory.Window.Count; i++)
             _fresh.Add(memory.Window[i]);
 
+        // They may leave the memory before the next news, and archived ones would lose their bytes.
+        _fresh.ForEach(static held => held.Restore());
         _evicted = [.. FindEvicted(now)];
         memory.Fresh = _fresh;
     }

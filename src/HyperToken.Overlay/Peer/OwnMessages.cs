@@ -4,7 +4,7 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Overlay.Peer;
 
-/// <summary>Creates the messages of one peer and numbers them. Any thread may create broadcasts.</summary>
+/// <summary>Creates the messages of one peer and numbers them.</summary>
 internal sealed class OwnMessages
 {
     private readonly PeerId _self;
@@ -23,6 +23,11 @@ internal sealed class OwnMessages
         _maxPayloadBytes = settings.MaxPayloadBytes;
         _maxBufferedBytes = Math.Min(settings.MaxPayloadBytes, Math.Min(LargeMessages.MaxWholeBytes(settings), SendBuffer.Capacity.Bytes));
     }
+
+    /// <summary>
+    /// Returns the number of the next broadcast, from 1. A host that creates broadcasts in several threads sets it before the first one.
+    /// </summary>
+    public Func<ulong>? SharedCounter { private get; set; }
 
     /// <summary>Returns the exception for a payload that is too long, or null.</summary>
     public static ArgumentException? RefusalOf(ReadOnlyMemory<byte> payload, int maxBytes) =>
@@ -47,7 +52,7 @@ internal sealed class OwnMessages
         if (type.Length > EnvelopeBody.MaxTypeLength)
             throw new ArgumentException($"A message type can have at most {EnvelopeBody.MaxTypeLength} characters, but this one has {type.Length}.", nameof(type));
 
-        var sequence = target is null ? Interlocked.Increment(ref _sequence) : ++_directSequence;
+        var sequence = target is null ? SharedCounter?.Invoke() ?? ++_sequence : ++_directSequence;
         return new EnvelopeBody(_self, _incarnation, sequence, now.Micros, type, payload, target, clientId);
     }
 }

@@ -74,7 +74,7 @@ public sealed partial class PeerComponent
                 turn.Signal(new RoleFrameReceived(from, frame));
                 break;
             case HelloFrame:
-                _cluster?.Exclude(from.Id);
+                _signatures?.Cluster?.OnSecondHello();
                 break;
             case GoodbyeFrame:
                 turn.Signal(new ContactFailed(from, Refused: true));

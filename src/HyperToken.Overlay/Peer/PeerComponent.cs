@@ -29,7 +29,6 @@ public sealed partial class PeerComponent
     private readonly ContactVerifier? _verifier;
     private readonly MessageSigner? _signer;
     private readonly SignatureChecks? _signatures;
-    private readonly ClosedCluster? _cluster;
 
     /// <summary>Creates a peer that knows nobody.</summary>
     /// <param name="self">The peer's own contact record.</param>
@@ -65,10 +64,11 @@ public sealed partial class PeerComponent
         _verifier = self.IsSigned ? new ContactVerifier(Counters) : null;
         _signer = self.IsSigned && self.Plans.HasFlag(PlanSet.Signatures) && keys is not null ? new MessageSigner(keys) : null;
         _signatures = _verifier is null || settings.Signatures == SignaturePolicy.Off ? null : new SignatureChecks(_verifier, settings.Signatures, Counters);
-        (memory.Signatures, memory.Signer) = (_signatures, _signer);
-        _cluster = memory.Cluster ??= settings.IsInClosedCluster && _signatures is not null ? new ClosedCluster() : null;
+        _signatures?.Cluster = memory.Cluster ?? (settings.IsInClosedCluster && _signer is not null ? new ClosedCluster(_signer) : null);
+        memory.Signatures = _signatures;
         _broadcasts = new BroadcastRouter(settings.Broadcast, memory, random, Counters, scratch, settings.Supernode)
         {
+            Signer = _signer,
             DelaysAcks = settings.DelaysAcks,
             OnConflict = OnConflict,
         };
@@ -179,7 +179,7 @@ public sealed partial class PeerComponent
 
     /// <inheritdoc cref="ClosedCluster.OnLinkUp"/>
     internal void OnLinkUp(Contact neighbour, LinkTrust trust, LinkAbilities abilities, Instant now, IPeerOutput output) =>
-        _cluster?.OnLinkUp(Self, neighbour, trust, abilities, QuietTurn(now, output));
+        _signatures?.Cluster?.OnLinkUp(Self, neighbour, trust, abilities, QuietTurn(now, output));
 
     /// <summary>Begins a turn that may move the features' deadlines.</summary>
     private Turn BeginTurn(Instant now, IPeerOutput output)

@@ -72,7 +72,7 @@ public sealed class ChildCrashTests : FaultTestKit
         var settings = Settings(string.Empty);
         var self = new Contact(PeerId.Derive(1, 0));
         var memory = new PeerMemory(
-            self, settings, new NodeParts(Extension, new HyperToken.Log.LogHandle(Extension, self, settings, cluster: null)));
+            self, settings, new NodeParts(Extension, new HyperToken.Log.LogHandle(Extension, self, keys: null, settings, cluster: null)));
         var blueprint = new PeerBlueprint(self, null, [], settings, 1, null, Extension.Network, new PeerClock(), Sys.Materializer(), memory);
         var parent = Sys.ActorOf(Props.Create(() => new DeafParent(blueprint, TestActor)));
         parent.Tell(new SignalMessage(new ContactSeen(Silent)));

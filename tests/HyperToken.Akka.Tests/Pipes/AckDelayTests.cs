@@ -1,6 +1,6 @@
 using HyperToken.Links;
 using HyperToken.Overlay;
-using HyperToken.Overlay.Broadcast.Packs;
+using HyperToken.Overlay.Broadcast;
 using Microsoft.Extensions.Time.Testing;
 
 namespace HyperToken.Tests.Pipes;

@@ -13,9 +13,9 @@ namespace HyperToken.Tests.Publishing;
 public sealed class FanOutSinkTests : LiveTestKit
 {
     private readonly FakeLink[] _links = [new(0), new(1), new(2)];
-    private readonly TestPublisher.Probe<OutgoingPack> _packs;
+    private readonly TestPublisher.Probe<OutgoingPacks> _packs;
 
-    public FanOutSinkTests() => _packs = this.SourceProbe<OutgoingPack>()
+    public FanOutSinkTests() => _packs = this.SourceProbe<OutgoingPacks>()
         .To(new FanOutSink(new PeerClock(), addLink => TestActor.Tell(addLink), (to, _) => TestActor.Tell(to)))
         .WithAttributes(Attributes.CreateInputBuffer(1, 1))
         .Run(Sys.Materializer());
@@ -67,12 +67,12 @@ public sealed class FanOutSinkTests : LiveTestKit
         await ExpectMsgAsync(_links[1].Remote);
     }
 
-    private OutgoingPack NewPack()
+    private OutgoingPacks NewPack()
     {
         var envelope = Overlay.Broadcast.Envelope.Seal(new EnvelopeBody(default, 1, 1, 0, "line", default));
-        var pack = new OutgoingPack();
+        var pack = new OutgoingPacks();
         foreach (var link in _links)
-            pack.Copies.Add((link, new BroadcastFrame(new HopHeader(envelope.Id, BroadcastPlan.Tree, 1, 1), envelope)));
+            pack.Add(link, new BroadcastFrame(new HopHeader(envelope.Id, BroadcastPlan.Tree, 1, 1), envelope));
 
         return pack;
     }

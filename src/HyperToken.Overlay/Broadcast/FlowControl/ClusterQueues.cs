@@ -14,6 +14,9 @@ internal sealed class ClusterQueues
     /// <summary>Fewer packets say nothing about a queue.</summary>
     private const int MinArrivals = 8;
 
+    /// <summary>With this many messages, the packet is only a small part of a pack's cost.</summary>
+    private const int EnoughMessages = 8;
+
     private static readonly TimeSpan OnTime = TimeSpan.FromMilliseconds(2);
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
@@ -27,8 +30,9 @@ internal sealed class ClusterQueues
     private (Instant Since, int Arrivals, TimeSpan Sum) _late;
     private (TimeSpan Delay, Instant Until) _overload;
 
-    /// <summary>Returns the time that packets have lately spent in queues, or zero.</summary>
-    public TimeSpan DelayAt(Instant time) => time < _overload.Until ? _overload.Delay : TimeSpan.Zero;
+    /// <summary>Returns how long a pack waits after the last one. While packets stand in queues, more short ones would only add to them.</summary>
+    public TimeSpan PauseFor(SendBuffer buffer) =>
+        buffer.Count < EnoughMessages && buffer.LastLeftAt < _overload.Until ? _overload.Delay : TimeSpan.Zero;
 
     /// <summary>Notes a new broadcast that has come straight from its origin.</summary>
     public void OnArrived(EnvelopeBody message, Instant now)

@@ -3,21 +3,19 @@ using HyperToken.Overlay.Broadcast.Packs;
 namespace HyperToken.Overlay.Broadcast;
 
 /// <summary>
-/// The broadcasts that this peer has numbered and not sent yet. When the links have room, the oldest leave as one pack. So a message
-/// leaves alone while the links keep up, and packs grow with the load.
+/// The broadcasts that this peer has numbered and not sent yet. When the links have room, the oldest leave as one pack. So packs
+/// grow with the load.
 /// </summary>
 internal sealed class SendBuffer
 {
     /// <summary>Enough to keep a publisher going between two turns of its peer. A crash of the process loses what is here.</summary>
     public static readonly PublishRoom Capacity = new(Messages: 16 * Pack.MaxMessages, Bytes: 256 << 10);
 
-    /// <summary>With this many messages, the packet is only a small part of a pack's cost.</summary>
-    private const int EnoughMessages = 8;
+    /// <summary>The time after one pack at which the next leaves without an acknowledgement, so that a long way adds no round trip.</summary>
+    public static readonly TimeSpan AckWait = TimeSpan.FromMilliseconds(5);
 
-    private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(100);
-
-    /// <summary>The longest time for which a pack waits for the rest of its <see cref="CommitGroup"/>.</summary>
-    private static readonly TimeSpan CommitWait = TimeSpan.FromMilliseconds(5);
+    /// <summary>A pack waits longer while the network is late, but never longer than this.</summary>
+    public static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(100);
 
     private readonly Queue<EnvelopeBody> _messages = [];
 
@@ -44,16 +42,11 @@ internal sealed class SendBuffer
         Bytes += message.Payload.Length;
     }
 
-    /// <summary>Returns the time from which the next pack may leave.</summary>
-    /// <param name="linger">The time after the last pack for which one that is not full waits.</param>
-    /// <param name="overload">The time that packets stand in queues. A short pack waits as long after the last one.</param>
-    public Instant DueAt(TimeSpan linger, TimeSpan overload)
+    /// <summary>Returns the time from which the next pack may leave. Unless it is full, it waits for the longer of two times.</summary>
+    public Instant DueAt(TimeSpan linger, TimeSpan pause)
     {
-        var wait = Count < CommitGroup && linger < CommitWait ? CommitWait : linger;
-        if (Count < EnoughMessages && overload > wait)
-            wait = overload < MaxPause ? overload : MaxPause;
-
-        return wait == TimeSpan.Zero || IsNextPackFull ? Instant.Zero : LastLeftAt + (wait > linger ? wait : linger);
+        var wait = linger > pause ? linger : pause;
+        return wait == TimeSpan.Zero || IsNextPackFull ? Instant.Zero : LastLeftAt + wait;
     }
 
     /// <summary>Removes and returns the messages of the next pack, or one that is too long for a pack.</summary>

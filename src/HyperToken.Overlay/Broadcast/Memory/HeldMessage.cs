@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Wire;
 
@@ -23,11 +24,7 @@ public sealed class HeldMessage
     public MessageId Id => _envelope.Id;
 
     /// <summary>The encoded message.</summary>
-    public Envelope Envelope
-    {
-        get => _envelope.IsArchived ? _envelope = _envelope.In(_envelope.Bytes.ToArray(), isArchived: false) : _envelope;
-        internal set => _envelope = value;
-    }
+    public Envelope Envelope => Restore();
 
     /// <summary>The message's stream.</summary>
     public StreamId Stream => _envelope.Stream;
@@ -89,11 +86,18 @@ public sealed class HeldMessage
         _envelope = _envelope.In(place, isArchived: true);
     }
 
+    /// <summary>Takes the bytes out of the archive, if they are there.</summary>
+    internal Envelope Restore() => _envelope.IsArchived ? _envelope = _envelope.In(_envelope.Bytes.ToArray(), isArchived: false) : _envelope;
+
+    /// <summary>Adds the signature that this peer has left out. The envelope is a new one, because links may be reading the old one.</summary>
+    internal void Sign(MessageSigner signer) =>
+        (_envelope, Form) = (_envelope.In(signer.SignLate(Envelope).Bytes, isArchived: false), MessageForm.Whole);
+
     /// <summary>Gives its place in the archive up. It keeps a copy only if it is still being forwarded.</summary>
     internal void LeaveArchive()
     {
         if (_envelope.IsArchived)
-            _envelope = Work is null ? _envelope.In(default, isArchived: false) : Envelope;
+            _envelope = Work is null ? _envelope.In(default, isArchived: false) : Restore();
     }
 
     /// <summary>Whether a contact gets the message. A large one goes to it either in chunks or whole.</summary>

@@ -79,11 +79,8 @@ public sealed class MessageMemory
     /// <summary>Checks who wrote the messages of others, or null if nobody signs. It belongs to that peer, too.</summary>
     internal SignatureChecks? Signatures { get; set; }
 
-    /// <summary>Signs that peer's messages, or null if peers know each other without signatures.</summary>
-    internal MessageSigner? Signer { get; set; }
-
-    /// <summary>The members that need no signatures, or null outside a closed cluster.</summary>
-    internal ClosedCluster? Cluster { get; set; }
+    /// <inheritdoc cref="SignatureChecks.Cluster"/>
+    internal ClosedCluster? Cluster => Signatures?.Cluster;
 
     /// <summary>The peer's own messages that have not left yet, or null before the first. They are here to outlive a crash of the peer.</summary>
     internal SendBuffer? Unsent { get; set; }
@@ -225,9 +222,7 @@ public sealed class MessageMemory
         }
         else if (held.Form == MessageForm.OwnUnsigned && Cluster!.HasMetOthers)
         {
-            var signed = Signer!.SignLate(held.Envelope);
-            Bytes += Find(held.Id) == held ? signed.Length - held.Envelope.Length : 0;
-            (held.Envelope, held.Form) = (signed, MessageForm.Whole);
+            held.Sign(Cluster.Signer);
         }
 
         return held.Form != MessageForm.Forged;

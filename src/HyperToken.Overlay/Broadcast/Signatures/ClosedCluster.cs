@@ -9,15 +9,18 @@ namespace HyperToken.Overlay.Broadcast.Signatures;
 /// forge a member's message can send the node any message anyway. So members believe each other, and a member signs only from the moment
 /// at which somebody else may need its messages. It outlives a crash of its peer.
 /// </summary>
-internal sealed class ClosedCluster
+/// <param name="signer">Signs earlier messages late.</param>
+internal sealed class ClosedCluster(MessageSigner signer)
 {
     /// <summary>Beyond this, members without a link are forgotten.</summary>
     private const int MaxMembers = 1024;
 
     private readonly HashSet<PeerId> _members = [];
-    private bool _hasOutsiders;
+    private bool _hasWarnedAll;
 
-    /// <summary>Whether this peer has met one that needs signatures. That one may be cut off now, so this never ends.</summary>
+    public MessageSigner Signer => signer;
+
+    /// <summary>Whether a peer that needs signatures is known to take part. It may be cut off now, so this never ends.</summary>
     public bool HasMetOthers { get; private set; }
 
     /// <summary>Whether a neighbour has said that it is a member too. It sends and takes broadcasts without signatures.</summary>
@@ -49,23 +52,21 @@ internal sealed class ClosedCluster
             _members.RemoveWhere(member => !turn.Neighbours.HasLink(member));
 
         var isMember = trust == LinkTrust.Cluster && abilities.HasFlag(LinkAbilities.ClosedCluster);
-        if (isMember)
-            _members.Add(neighbour.Id);
-        else
-            Exclude(neighbour.Id);
+        _ = isMember ? _members.Add(neighbour.Id) : _members.Remove(neighbour.Id);
+        HasMetOthers |= !isMember;
 
-        // The other members may never hear of an outsider that gets their messages through this peer.
-        var isFirstOutsider = trust != LinkTrust.Cluster && !_hasOutsiders;
-        _hasOutsiders |= isFirstOutsider;
-        IEnumerable<Contact> untold = isFirstOutsider ? turn.Neighbours.Linked : isMember && _hasOutsiders ? [neighbour] : [];
-        foreach (var member in untold.Where(each => Includes(each.Id)))
+        // Other members may have no link to a peer that gets their messages through this one. A second hello warns them.
+        var linked = turn.Neighbours.Linked;
+        if (isMember && linked.Any(each => !Includes(each.Id)))
+            turn.Send(neighbour, new HelloFrame(self));
+        if (isMember || _hasWarnedAll)
+            return;
+
+        _hasWarnedAll = true;
+        foreach (var member in linked.Where(each => Includes(each.Id)))
             turn.Send(member, new HelloFrame(self));
     }
 
-    /// <summary>Notes a neighbour that is no member, or has taken that back with a second hello.</summary>
-    public void Exclude(in PeerId neighbour)
-    {
-        _members.Remove(neighbour);
-        HasMetOthers = true;
-    }
+    /// <summary>Notes that a member has met somebody else, or has taken a role that serves leaves.</summary>
+    public void OnSecondHello() => HasMetOthers = true;
 }

@@ -29,6 +29,9 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
     private PeerId? _doubted;
     private Instant _nextDoubt;
 
+    /// <summary>The members whose messages need no check, or null outside a closed cluster.</summary>
+    public ClosedCluster? Cluster { get; set; }
+
     /// <summary>
     /// Whether the sender of a faulty message is to blame for it. Peers of version 0.1 and those that have turned signatures off pass on what
     /// they cannot check.

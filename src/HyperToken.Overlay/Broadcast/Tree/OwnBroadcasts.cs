@@ -33,7 +33,7 @@ internal sealed class OwnBroadcasts
             return;
 
         UnderWay++;
-        Awaited = (Awaited.Envelopes + 1, Awaited.Bytes + message.Length);
+        Awaited = (Awaited.Envelopes + 1, Awaited.Bytes + message.Held.Length);
     }
 
     /// <summary>Lets the next message go, once enough regions have acknowledged this one or are silent.</summary>
@@ -47,7 +47,7 @@ internal sealed class OwnBroadcasts
 
         var expected = message.Expected;
         if (expected == 0)
-            (message.IsOwnAwaited, Awaited) = (false, (Awaited.Envelopes - 1, Awaited.Bytes - message.Length));
+            (message.IsOwnAwaited, Awaited) = (false, (Awaited.Envelopes - 1, Awaited.Bytes - message.Held.Length));
 
         // Half of the regions are enough for the window, so that a few slow peers make no difference to it.
         if (!message.IsOwnUnderWay || 2 * expected >= message.Regions.Count)

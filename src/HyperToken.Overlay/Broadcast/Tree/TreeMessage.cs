@@ -11,7 +11,6 @@ internal sealed class TreeMessage
     {
         Held = held;
         Header = header;
-        Length = held.Length;
     }
 
     public HeldMessage Held { get; }
@@ -46,9 +45,6 @@ internal sealed class TreeMessage
             return expected;
         }
     }
-
-    /// <summary>The length that was counted for the message while it is awaited. A late signature makes it longer.</summary>
-    public int Length { get; }
 
     /// <summary>Acknowledged broadcast: the count of reached peers. Null for other broadcasts.</summary>
     public ReachTally? Reach { get; set; }

@@ -23,92 +23,107 @@ public sealed class PackingTests : IDisposable
     {
         for (var i = 0; i < 100; i++)
         {
-            Say(1);
+            _alice.Peer.BroadcastPacked("line", default, _now);
             Assert.Equal([1], Carry());
             Acknowledge();
         }
     }
 
     [Fact]
-    public void What_is_said_until_the_acknowledgement_should_share_a_signature_an_acknowledgement_and_an_entry()
+    public void What_is_said_meanwhile_should_wait_for_the_acknowledgement_but_not_for_a_whole_round_trip()
     {
-        Say(11);
-        Assert.Equal([1], Carry());
-        Acknowledge();
+        for (var i = 0; i < 3; i++)
+            _alice.Peer.BroadcastPacked("line", default, _now);
+
+        Assert.Equal(_now + SendBuffer.AckWait, _alice.Peer.NextDeadline);
+        _alice.Peer.Advance(_now += SendBuffer.AckWait);
+        Assert.Equal([1, 2], Carry());
+    }
+
+    [Fact]
+    public void In_a_cluster_a_message_should_leave_at_once_although_earlier_ones_are_under_way()
+    {
+        using var member = new SignedPeer("member", new PeerSettings { DelaysAcks = true });
+        member.Peer.Receive(_bob.Contact, new PingFrame(1), _now);
+        for (var i = 0; i < 10; i++)
+            member.Peer.BroadcastPacked("line", default, _now);
+
+        Assert.Equal(Enumerable.Repeat(1, 10), member.TakePayloads().Select(frame => frame.Envelope.Count));
+    }
+
+    [Fact]
+    public void What_is_said_until_the_links_have_room_should_share_a_signature_an_acknowledgement_and_an_entry()
+    {
+        Say(10);
+        _alice.Peer.Advance(_now);
 
         Assert.Equal([10], Carry());
         Assert.Equal(1, Acknowledge());
         Assert.Equal(0, _alice.Peer.Peer.OwnUnacknowledged);
-        Assert.Equal((2, 2, 11), (_bob.Counters.SignatureChecks, _bob.Memory.Window.Count, _bob.Memory.Count));
-        Assert.Equal((11, 11), (_alice.Counters.PayloadsSent, _bob.Counters.PayloadsReceived));
-    }
-
-    [Fact]
-    public void A_pack_should_not_wait_for_a_whole_round_trip()
-    {
-        Say(3);
-        Assert.Equal(_now + OpenPack.MaxWait, _alice.Peer.NextDeadline);
-        _alice.Peer.Advance(_now += OpenPack.MaxWait);
-
-        Assert.Equal([1, 2], Carry());
+        Assert.Equal((1, 1, 10), (_bob.Counters.SignatureChecks, _bob.Memory.Window.Count, _bob.Memory.Count));
+        Assert.Equal((10, 10), (_alice.Counters.PayloadsSent, _bob.Counters.PayloadsReceived));
     }
 
     [Theory]
     [InlineData(0, Pack.MaxMessages)]
     [InlineData(8_000, 3)]
     [InlineData(9_000, 1)]
-    public void A_full_pack_should_leave_at_once(int bytes, int messages)
+    public void A_pack_should_end_when_it_is_full(int bytes, int messages)
     {
-        Say(messages + 2, bytes);
+        Say(messages + 1, bytes);
+        _alice.Peer.Advance(_now);
 
-        Assert.Equal([1, messages], Carry()[..2]);
+        Assert.Equal(messages, Carry()[0]);
     }
 
     [Fact]
-    public void A_full_window_should_make_packs_longer_and_then_stop_the_publisher()
+    public void A_pack_should_end_where_the_peer_has_taken_a_number_for_itself()
     {
-        for (; !_alice.Peer.Peer.IsWindowFull; _now += OpenPack.MaxWait)
-            Say(1);
+        var numbers = _alice.Peer.Peer.Messages;
+        var admitted = numbers.Compose("line", default, target: null, _now);
+        _alice.Peer.Broadcast("own", default, _now);
+        _alice.Peer.Peer.Buffer(admitted);
+        Say(2);
+        _alice.Peer.Peer.SendAllPacks(_now, _alice.Host);
+
+        Assert.Equal([1, 1, 2], Carry());
+        Assert.Equal([2, 1, 3, 4], _bob.Host.Delivered.Select(delivered => (int)delivered.Body.Sequence));
+    }
+
+    [Fact]
+    public void A_full_window_should_let_one_pack_fill_and_then_stop_the_publisher()
+    {
+        for (; !_alice.Peer.Peer.IsWindowFull; _now += SendBuffer.AckWait)
+            _alice.Peer.BroadcastPacked("line", default, _now);
 
         Carry();
-        for (var said = 0; said < 1_000 && _alice.Peer.Peer.HasRoomToPack; said++, _now += OpenPack.MaxWait)
-            Say(1);
+        for (var said = 0; said < 1_000 && _alice.Peer.Peer.RoomToPublish(new PublishSettings()).IsLeft; said++)
+            _alice.Peer.BroadcastPacked("line", default, _now);
 
+        Assert.Empty(Carry());
+        Acknowledge();
         Assert.Equal([Pack.MaxMessages], Carry());
     }
 
     [Fact]
-    public void A_message_that_travels_alone_should_not_pass_the_open_pack()
+    public void A_message_that_travels_alone_should_not_pass_earlier_ones()
     {
         Say(3);
         _alice.Peer.BroadcastAcknowledged("line", default, TimeSpan.FromSeconds(1), _now);
 
-        Assert.Equal([1, 2, 1], Carry());
+        Assert.Equal([3, 1], Carry());
         Assert.Equal([1, 2, 3, 4], _bob.Host.Delivered.Select(delivered => (int)delivered.Body.Sequence));
     }
 
     [Fact]
-    public void A_caller_should_be_free_to_use_its_memory_again()
-    {
-        var payload = new byte[1];
-        for (; payload[0] < 3; payload[0]++)
-            _alice.Peer.BroadcastPacked("line", payload, _now);
-
-        _alice.Peer.Peer.Leave(_now, _alice.Host);
-        Carry();
-
-        Assert.Equal([0, 1, 2], _bob.Host.Delivered.Select(delivered => (int)delivered.Body.Payload.Span[0]));
-    }
-
-    [Fact]
-    public void The_open_pack_should_outlive_a_crash_of_its_peer()
+    public void The_send_buffer_should_outlive_a_crash_of_its_peer()
     {
         Say(3);
         Assert.Equal(3, _alice.Memory.Recent().Count);
         _alice.Restart(_now);
         _alice.Peer.Receive(_bob.Contact, new PingFrame(1), _now);
 
-        Assert.Equal([1, 2], Carry());
+        Assert.Equal([3], Carry());
         Assert.Equal(3, _bob.Memory.Recent().Count);
     }
 
@@ -137,10 +152,11 @@ public sealed class PackingTests : IDisposable
         Assert.Empty(peer.TakePayloads());
     }
 
+    /// <summary>Each message has a time of its own, and waits for the next turn of the peer.</summary>
     private void Say(int messages, int bytes = 0)
     {
         for (var i = 0; i < messages; i++)
-            _alice.Peer.BroadcastPacked("line", new byte[bytes], _now);
+            _alice.Peer.Peer.BroadcastPacked("line", new byte[bytes], clientId: null, _now += TimeSpan.FromMicroseconds(1), _alice.Host);
     }
 
     /// <summary>Gives Bob what Alice has sent, and returns the number of messages in each frame.</summary>

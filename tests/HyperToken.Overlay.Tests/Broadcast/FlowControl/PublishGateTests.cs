@@ -1,6 +1,6 @@
 using HyperToken.Overlay.Broadcast;
 
-namespace HyperToken.Overlay.Tests.Broadcast;
+namespace HyperToken.Overlay.Tests.Broadcast.FlowControl;
 
 /// <summary>When a publisher may continue, has to wait, or is refused because the peer is busy.</summary>
 public sealed class PublishGateTests

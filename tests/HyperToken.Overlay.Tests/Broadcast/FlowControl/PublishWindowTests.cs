@@ -1,6 +1,6 @@
 using HyperToken.Overlay.Broadcast;
 
-namespace HyperToken.Overlay.Tests.Broadcast;
+namespace HyperToken.Overlay.Tests.Broadcast.FlowControl;
 
 public sealed class PublishWindowTests
 {

@@ -1,0 +1,48 @@
+using System.Diagnostics.CodeAnalysis;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Publishing;
+
+namespace HyperToken.Topics;
+
+/// <summary>
+/// The objects of selective topics whose calls have ended, until the topics' actor routes them. Callers that want to know who gets their
+/// object wait for that actor instead.
+/// </summary>
+internal sealed class AdmittedObjects(PublishQueue queue) : IAdmission
+{
+    private readonly Queue<RoutedPublication> _taken = [];
+    private int _bytes;
+
+    /// <summary>Set before any caller can reach the queue.</summary>
+    public TopicsHandle Topics { private get; set; } = null!;
+
+    /// <summary>The number of objects that have left the queue and are not routed yet.</summary>
+    public int Count => _taken.Count;
+
+    public void Open(bool hasRoom) => queue.Open(this, hasRoom ? SendBuffer.Capacity.Less(Count, _bytes) : PublishRoom.None);
+
+    public bool TryTake([NotNullWhen(true)] out RoutedPublication? next)
+    {
+        if (Count == 0)
+        {
+            foreach (var publication in queue.TakeAdmitted())
+            {
+                _taken.Enqueue((RoutedPublication)publication);
+                _bytes += publication.Payload.Length;
+            }
+        }
+
+        _taken.TryDequeue(out next);
+        _bytes -= next?.Payload.Length ?? 0;
+        return next is not null;
+    }
+
+    bool IAdmission.TryAdmit(Publication publication)
+    {
+        if (publication is not RoutedPublication { MayEndEarly: true } routed)
+            return false;
+
+        routed.Admit(Topics);
+        return true;
+    }
+}

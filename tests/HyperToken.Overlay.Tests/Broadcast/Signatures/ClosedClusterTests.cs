@@ -1,0 +1,117 @@
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Signatures;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Tests.Support;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Overlay.Tests.Broadcast.Signatures;
+
+/// <summary>Alice and Bob are the members of a closed cluster. Olga needs signatures.</summary>
+public sealed class ClosedClusterTests : IDisposable
+{
+    private const LinkAbilities OfMember = LinkAbilities.All | LinkAbilities.ClosedCluster;
+    private static readonly PeerSettings Member = new() { IsInClosedCluster = true, DelaysAcks = true };
+    private static readonly Instant Now = Instant.Zero + TimeSpan.FromSeconds(1);
+
+    private readonly SignedPeer _alice = new("alice", Member);
+    private readonly SignedPeer _bob = new("bob", Member);
+    private readonly SignedPeer _olga = new("olga", new PeerSettings { Signatures = SignaturePolicy.Required });
+
+    public ClosedClusterTests()
+    {
+        Link(_alice, _bob, LinkTrust.Cluster, OfMember);
+        Link(_bob, _alice, LinkTrust.Cluster, OfMember);
+    }
+
+    public void Dispose() => Array.ForEach([_alice, _bob, _olga], peer => peer.Dispose());
+
+    [Fact]
+    public void Members_should_neither_sign_nor_check()
+    {
+        var frame = Publish();
+
+        Assert.False(IsSigned(frame));
+        Assert.Equal(FrameVerdict.NewPayload, Give(_bob, _alice, frame, LinkTrust.Cluster));
+        Assert.Equal(0, _bob.Counters.SignatureChecks);
+    }
+
+    [Fact]
+    public void A_member_should_refuse_an_unsigned_message_of_another_from_anybody_else()
+    {
+        var frame = Publish();
+        Link(_bob, _olga, LinkTrust.Cluster, LinkAbilities.All);
+        Give(_bob, _olga, frame, LinkTrust.Cluster);
+        Give(_bob, _alice, frame, LinkTrust.Key);
+
+        Assert.Empty(_bob.Host.Delivered);
+    }
+
+    [Fact]
+    public void A_member_should_sign_for_good_once_it_has_met_somebody_else()
+    {
+        _alice.Peer.Peer.OnLinkUp(_olga.Contact, LinkTrust.Cluster, LinkAbilities.All, Now, _alice.Host);
+        _alice.Restart(Now);
+        Link(_alice, _bob, LinkTrust.Cluster, OfMember);
+
+        Assert.True(IsSigned(Publish()));
+    }
+
+    [Fact]
+    public void A_member_should_sign_once_its_log_runs_or_it_knows_a_peer_without_a_link()
+    {
+        _bob.Memory.Fresh = [];
+        _alice.Peer.Receive(_olga.Contact, new PingFrame(1), Now);
+
+        Assert.All([Publish(), Publish(_bob)], frame => Assert.True(IsSigned(frame)));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_member_that_is_linked_to_somebody_else_should_make_the_others_sign(bool isReleasedMember)
+    {
+        Link(_bob, _olga, isReleasedMember ? LinkTrust.Cluster : LinkTrust.Key, LinkAbilities.All);
+        _bob.Carry<HelloFrame>(_alice, Now);
+
+        Assert.True(IsSigned(Publish()));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(5)]
+    public void Earlier_messages_should_be_offered_only_by_their_origin_which_signs_them_late(int messages)
+    {
+        for (var i = 1; i < messages; i++)
+            _alice.Peer.Peer.BroadcastPacked("line", default, clientId: null, Now, _alice.Host);
+
+        var frame = Publish();
+        Give(_bob, _alice, frame, LinkTrust.Cluster);
+        Link(_alice, _olga, LinkTrust.Cluster, LinkAbilities.All);
+        Link(_bob, _olga, LinkTrust.Cluster, LinkAbilities.All);
+        Assert.Equal([true, false], ((SignedPeer[])[_alice, _bob]).Select(each => each.Memory.Window[0].IsFor(each.Memory.RecipientOf(_olga.Contact))));
+
+        _alice.Peer.Receive(_olga.Contact, new FetchFrame([new StreamRanges(frame.Envelope.Stream, 0, [frame.Envelope.Range])]), Now);
+        Give(_olga, _alice, Assert.Single(_alice.TakePayloads()), LinkTrust.Cluster);
+
+        Assert.Equal(messages, _olga.Host.Delivered.Count);
+        Assert.Equal(_alice.Memory.Window[0].Length, _alice.Memory.Bytes);
+    }
+
+    private static void Link(SignedPeer peer, SignedPeer other, LinkTrust trust, LinkAbilities abilities)
+    {
+        peer.Meet(other.Contact, Now);
+        peer.Peer.Peer.OnLinkUp(other.Contact, trust, abilities, Now, peer.Host);
+        peer.Peer.Receive(other.Contact, new PingFrame(1), Now);
+    }
+
+    private static FrameVerdict Give(SignedPeer to, SignedPeer from, BroadcastFrame frame, LinkTrust trust) =>
+        to.Peer.Peer.Receive(from.Contact, frame, trust, Now, to.Host);
+
+    private static bool IsSigned(BroadcastFrame frame) => frame.Envelope.OpenAll()[0].Proof is not null;
+
+    private BroadcastFrame Publish(SignedPeer? origin = null)
+    {
+        (origin ??= _alice).Peer.BroadcastPacked("line", default, Now);
+        return origin.TakePayloads()[0];
+    }
+}
