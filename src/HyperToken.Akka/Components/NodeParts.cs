@@ -29,6 +29,7 @@ internal sealed class NodeParts
     private PeerBlueprint _blueprint = null!;
     private IActorRef _self = ActorRefs.Nobody;
     private LinkBook _links = null!;
+    private Action _onLogStarted = null!;
     private MembersChanged? _members;
     private List<EnvelopeBody>? _heard;
     private TopicCounters _topicCounters = new();
@@ -48,9 +49,9 @@ internal sealed class NodeParts
     private TopicsHandle? Topics => _blueprint.Memory.Topics;
 
     /// <summary>Connects the parts to a new life of the peer's actor.</summary>
-    public void OnPeerStarted(PeerBlueprint blueprint, IActorRef self, LinkBook links)
+    public void OnPeerStarted(PeerBlueprint blueprint, IActorRef self, LinkBook links, Action onLogStarted)
     {
-        (_blueprint, _self, _links) = (blueprint, self, links);
+        (_blueprint, _self, _links, _onLogStarted) = (blueprint, self, links, onLogStarted);
         foreach (var id in _announced.Keys.ToArray())
             OnLinkChanged(id);
 
@@ -185,6 +186,7 @@ internal sealed class NodeParts
             return Log;
 
         Introduce(NodePart.Log, _log.Start(_self), other: NodePart.Topics);
+        _onLogStarted();
         return Log = new PeerLog(_log, _blueprint, _outbox);
     }
 

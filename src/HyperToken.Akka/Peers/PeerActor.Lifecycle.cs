@@ -25,7 +25,7 @@ internal sealed partial class PeerActor
         _table = Context.Watch(Context.ActorOf(PropsOf<RoutingTableActor>(_blueprint, _book), "routing-table"));
         _transport = Context.Watch(Context.ActorOf(PropsOf<TransportActor>(_blueprint, _endpoint, _book), "transport"));
         _links = new PeerLinks(_blueprint, _book, _endpoint, _transport, this, HyperTokenExtension.For(Context.System).Limits, _log);
-        Parts.OnPeerStarted(_blueprint, Self, _book);
+        Parts.OnPeerStarted(_blueprint, Self, _book, onLogStarted: () => _peer.OnLogStarted(_blueprint.Clock.Now, this));
     }
 
     protected override void PreRestart(Exception reason, object message)

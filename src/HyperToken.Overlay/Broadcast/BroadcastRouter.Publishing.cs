@@ -159,13 +159,10 @@ public sealed partial class BroadcastRouter
         }
     }
 
-    /// <summary>
-    /// A log may keep messages for peers that come after their origin has gone, so they are signed once it runs. So are chunks: all of a
-    /// message share one signature.
-    /// </summary>
+    /// <summary>Chunks are always signed: all of a message share one signature.</summary>
     private HeldMessage Seal(EnvelopeBody[] messages, Turn turn)
     {
-        var staysUnsigned = _memory.Fresh is null && messages[0].Chunk is null && _memory.Cluster?.IsAmongMembers(turn.Neighbours) == true;
+        var staysUnsigned = messages[0].Chunk is null && _memory.Cluster?.IsAmongMembers(turn.Neighbours) == true;
         var held = _memory.HoldOwn(Envelope.Seal(messages, staysUnsigned ? null : Signer?.Prove(messages)), messages, turn.Now);
         if (staysUnsigned)
             held.Form = MessageForm.OwnUnsigned;

@@ -181,6 +181,9 @@ public sealed partial class PeerComponent
     internal void OnLinkUp(Contact neighbour, LinkTrust trust, LinkAbilities abilities, Instant now, IPeerOutput output) =>
         _signatures?.Cluster?.OnLinkUp(Self, neighbour, trust, abilities, QuietTurn(now, output));
 
+    /// <inheritdoc cref="ClosedCluster.OnLogStarted"/>
+    internal void OnLogStarted(Instant now, IPeerOutput output) => _signatures?.Cluster?.OnLogStarted(Self, QuietTurn(now, output));
+
     /// <summary>Begins a turn that may move the features' deadlines.</summary>
     private Turn BeginTurn(Instant now, IPeerOutput output)
     {

@@ -220,7 +220,7 @@ public sealed class MessageMemory
             held.Form = Signatures!.IsGenuine(held.Envelope, held.Envelope.OpenAll()) ? MessageForm.Whole : MessageForm.Forged;
             held.Envelope.DropContent();
         }
-        else if (held.Form == MessageForm.OwnUnsigned && Cluster!.HasMetOthers)
+        else if (held.Form == MessageForm.OwnUnsigned && Cluster!.MustSign)
         {
             held.Sign(Cluster.Signer);
         }

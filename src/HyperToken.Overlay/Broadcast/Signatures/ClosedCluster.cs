@@ -17,11 +17,12 @@ internal sealed class ClosedCluster(MessageSigner signer)
 
     private readonly HashSet<PeerId> _members = [];
     private bool _hasWarnedAll;
+    private bool _hasLog;
 
     public MessageSigner Signer => signer;
 
-    /// <summary>Whether a peer that needs signatures is known to take part. It may be cut off now, so this never ends.</summary>
-    public bool HasMetOthers { get; private set; }
+    /// <summary>Whether a peer that needs signatures, or a log, is known to take part. It may be cut off now, so this never ends.</summary>
+    public bool MustSign { get; private set; }
 
     /// <summary>Whether a neighbour has said that it is a member too. It sends and takes broadcasts without signatures.</summary>
     public bool Includes(in PeerId neighbour) => _members.Contains(neighbour);
@@ -30,7 +31,7 @@ internal sealed class ClosedCluster(MessageSigner signer)
     public bool IsAmongMembers(PeerNeighbours neighbours)
     {
         var table = neighbours.Table;
-        if (HasMetOthers || neighbours.Role is not null || table.Count == 0 || table.Count >= table.K)
+        if (MustSign || neighbours.Role is not null || table.Count == 0 || table.Count >= table.K)
             return false;
 
         for (var bucket = table.LowestBucket; bucket < PeerId.Bits; bucket++)
@@ -53,20 +54,34 @@ internal sealed class ClosedCluster(MessageSigner signer)
 
         var isMember = trust == LinkTrust.Cluster && abilities.HasFlag(LinkAbilities.ClosedCluster);
         _ = isMember ? _members.Add(neighbour.Id) : _members.Remove(neighbour.Id);
-        HasMetOthers |= !isMember;
+        MustSign |= !isMember;
 
-        // Other members may have no link to a peer that gets their messages through this one. A second hello warns them.
-        var linked = turn.Neighbours.Linked;
-        if (isMember && linked.Any(each => !Includes(each.Id)))
+        // Other members may have no link to a peer that gets their messages through this one.
+        if (!isMember)
+            WarnMembersOnce(self, turn);
+        else if (_hasLog || turn.Neighbours.Linked.Any(each => !Includes(each.Id)))
             turn.Send(neighbour, new HelloFrame(self));
-        if (isMember || _hasWarnedAll)
+    }
+
+    /// <summary>Makes all members sign, because a log keeps messages for readers that may come when their origin has gone.</summary>
+    public void OnLogStarted(Contact self, Turn turn)
+    {
+        _hasLog = MustSign = true;
+        _hasWarnedAll = false;
+        WarnMembersOnce(self, turn);
+    }
+
+    /// <summary>Notes that a member has met somebody else, has started its log, or has taken a role that serves leaves.</summary>
+    public void OnSecondHello() => MustSign = true;
+
+    /// <summary>A second hello on a link is the warning.</summary>
+    private void WarnMembersOnce(Contact self, Turn turn)
+    {
+        if (_hasWarnedAll)
             return;
 
         _hasWarnedAll = true;
-        foreach (var member in linked.Where(each => Includes(each.Id)))
+        foreach (var member in turn.Neighbours.Linked.Where(each => Includes(each.Id)))
             turn.Send(member, new HelloFrame(self));
     }
-
-    /// <summary>Notes that a member has met somebody else, or has taken a role that serves leaves.</summary>
-    public void OnSecondHello() => HasMetOthers = true;
 }

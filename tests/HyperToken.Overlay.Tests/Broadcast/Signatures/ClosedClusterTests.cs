@@ -57,12 +57,24 @@ public sealed class ClosedClusterTests : IDisposable
     }
 
     [Fact]
-    public void A_member_should_sign_once_its_log_runs_or_it_knows_a_peer_without_a_link()
+    public void A_member_should_sign_while_it_knows_a_peer_without_a_link()
     {
-        _bob.Memory.Fresh = [];
         _alice.Peer.Receive(_olga.Contact, new PingFrame(1), Now);
 
-        Assert.All([Publish(), Publish(_bob)], frame => Assert.True(IsSigned(frame)));
+        Assert.True(IsSigned(Publish()));
+    }
+
+    [Fact]
+    public void All_members_should_sign_once_one_has_a_log()
+    {
+        using var carol = new SignedPeer("carol", Member);
+        _bob.Peer.Peer.OnLogStarted(Now, _bob.Host);
+        _bob.Carry<HelloFrame>(_alice, Now);
+        Link(carol, _bob, LinkTrust.Cluster, OfMember);
+        Link(_bob, carol, LinkTrust.Cluster, OfMember);
+        _bob.Carry<HelloFrame>(carol, Now);
+
+        Assert.All([Publish(), Publish(_bob), Publish(carol)], frame => Assert.True(IsSigned(frame)));
     }
 
     [Theory]
