@@ -66,6 +66,18 @@ internal sealed class ClusterNode : IAsyncDisposable
         return [.. nodes];
     }
 
+    /// <summary>Waits until each of some nodes has all others in its table, and a link to them.</summary>
+    public static async Task UntilLinkedAsync(IReadOnlyCollection<ClusterNode> nodes)
+    {
+        foreach (var node in nodes)
+        {
+            await Patience.UntilAsync(
+                async () => await node.Peer.Peer.InspectAsync() is var report && report.Table.Count == nodes.Count - 1
+                    && report.Links.Count == nodes.Count - 1,
+                "everybody is linked to everybody");
+        }
+    }
+
     /// <summary>Lets nothing pass between this node and another, in both directions.</summary>
     public Task BlackholeAsync(ClusterNode other) => ThrottleAsync(other, Blackhole.Instance);
 

@@ -16,4 +16,23 @@ public sealed class RemoteLinkSerializerTests
         Assert.NotEmpty(messages);
         Assert.All(messages, message => Assert.IsType<RemoteLinkSerializer>(system.Serialization.FindSerializerForType(message)));
     }
+
+    /// <summary>Releases read the first two bytes as their flags, and ignore the rest. They never send a third.</summary>
+    [Theory]
+    [InlineData(false, false, false, "")]
+    [InlineData(true, false, false, "01")]
+    [InlineData(true, true, false, "0101")]
+    [InlineData(true, false, true, "010001")]
+    [InlineData(true, true, true, "010101")]
+    public void The_opening_of_a_link_should_keep_the_bytes_that_releases_read(bool knowsSums, bool isDirect, bool takesMore, string hex)
+    {
+        var serializer = new RemoteLinkSerializer(system: null!);
+        (object, string)[] messages = [(new Open(knowsSums, isDirect, takesMore), "O"), (new Opened(knowsSums, isDirect, takesMore), "A")];
+
+        foreach (var (message, manifest) in messages)
+        {
+            Assert.Equal((manifest, hex), (serializer.Manifest(message), Convert.ToHexString(serializer.ToBinary(message))));
+            Assert.Equal(message, serializer.FromBinary(Convert.FromHexString(hex), manifest));
+        }
+    }
 }

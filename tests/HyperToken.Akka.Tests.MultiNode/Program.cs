@@ -1,3 +1,4 @@
+using Akka.Configuration;
 using HyperToken.MultiNode.Kit;
 using HyperToken.MultiNode.Service;
 
@@ -11,7 +12,7 @@ internal static class Program
         if (arguments is [NodeProcess.Flag, var name, var node] && SpecRunner.Find(name) is { } type && int.TryParse(node, out var index))
             return await ConductorClient.RunNodeAsync(type, index);
         if (arguments is [ServiceProgram.Flag, var nodeName, var life, var settings])
-            return await ServiceProgram.RunAsync(nodeName, int.Parse(life), settings);
+            return await RunServiceAsync(nodeName, int.Parse(life), settings);
 
         var (runner, specs) = (new SpecRunner(), new HashSet<Type>());
         while (arguments.Length > 0)
@@ -45,6 +46,10 @@ internal static class Program
             return Refuse($"The logs cannot be written: {failure.Message}");
         }
     }
+
+    private static Task<int> RunServiceAsync(string node, int life, Config settings) => settings.GetBoolean(PlainProgram.IsChosen)
+        ? PlainProgram.RunAsync(node, life, settings)
+        : ServiceProgram.RunAsync(node, life, settings);
 
     private static int Refuse(string reason)
     {

@@ -7,12 +7,13 @@ namespace HyperToken.EndToEnd.Tests;
 
 internal enum Libraries
 {
+    BeforePacks,
     Released,
     Today,
 }
 
 /// <summary>The service of the multi-node specs, in a cluster whose processes run on today's libraries or on the released ones.</summary>
-internal sealed class MixedService : IAsyncLifetime
+internal sealed class MixedService : IAsyncDisposable
 {
     private const string QuickCluster = """
         akka.cluster { gossip-interval = 300 ms, leader-actions-interval = 200 ms, periodic-tasks-initial-delay = 200 ms }
@@ -34,22 +35,6 @@ internal sealed class MixedService : IAsyncLifetime
     /// <summary>Is called again and again while a test waits.</summary>
     public Action? OnTick { get; set; }
 
-    private string Released => Path.Combine(_folder, "released");
-
-    /// <summary>Puts the service's program beside a copy of the released libraries. It uses only their public API.</summary>
-    public Task InitializeAsync()
-    {
-        foreach (var file in Directory.GetFiles(ReleasedPrograms.WithLogs, "*", SearchOption.AllDirectories))
-        {
-            var copy = Path.Combine(Released, Path.GetRelativePath(ReleasedPrograms.WithLogs, file));
-            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
-            File.Copy(file, copy);
-        }
-
-        File.Copy(Path.Combine(AppContext.BaseDirectory, Program), Path.Combine(Released, Program));
-        return Task.CompletedTask;
-    }
-
     /// <summary>Adds a node with a named subscription, or with a member of the group.</summary>
     public ServiceNode Add(string name, bool hasFile = false, bool isMember = false)
     {
@@ -58,7 +43,7 @@ internal sealed class MixedService : IAsyncLifetime
         _settings[node] = $"""
             {QuickCluster}
             {ServiceProgram.InGroup} = {(isMember ? "on" : "off")}
-            hypertoken.log.path = "{(hasFile ? Path.Combine(_folder, $"{name}.db").Replace('\\', '/') : "")}"
+            {(hasFile ? $"hypertoken.log.path = \"{Path.Combine(_folder, $"{name}.db").Replace('\\', '/')}\"" : "")}
             """;
         return node;
     }
@@ -67,7 +52,7 @@ internal sealed class MixedService : IAsyncLifetime
     public Task StartAsync(ServiceNode node, Libraries libraries, ServiceNode seed, string settings = "")
     {
         // The files of the command list the libraries of its folder, the native ones included.
-        var folder = libraries == Libraries.Today ? AppContext.BaseDirectory : Released;
+        var folder = libraries == Libraries.Today ? AppContext.BaseDirectory : CopyOf(libraries);
         node.Command =
         [
             "dotnet", "exec",
@@ -137,9 +122,28 @@ internal sealed class MixedService : IAsyncLifetime
         return log.ReadToEnd();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_nodes.Select(node => node.KillAsync()));
         Directory.Delete(_folder, recursive: true);
+    }
+
+    /// <summary>Returns a folder with the service's program beside a copy of released libraries. It uses only their public API.</summary>
+    private string CopyOf(Libraries libraries)
+    {
+        var folder = Path.Combine(_folder, $"{libraries}");
+        if (Directory.Exists(folder))
+            return folder;
+
+        var release = libraries == Libraries.BeforePacks ? ReleasedPrograms.BeforePacks : ReleasedPrograms.WithLogs;
+        foreach (var file in Directory.GetFiles(release, "*", SearchOption.AllDirectories))
+        {
+            var copy = Path.Combine(folder, Path.GetRelativePath(release, file));
+            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+            File.Copy(file, copy);
+        }
+
+        File.Copy(Path.Combine(AppContext.BaseDirectory, Program), Path.Combine(folder, Program));
+        return folder;
     }
 }

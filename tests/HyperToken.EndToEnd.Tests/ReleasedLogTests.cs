@@ -79,9 +79,9 @@ public sealed class ReleasedLogTests : IAsyncLifetime
         Assert.DoesNotContain(_service.Handled.CountBy(each => each.Number), each => each.Value > 1);
     }
 
-    public Task InitializeAsync() => _service.InitializeAsync();
+    public Task InitializeAsync() => Task.CompletedTask;
 
-    public Task DisposeAsync() => _service.DisposeAsync();
+    public Task DisposeAsync() => _service.DisposeAsync().AsTask();
 
     /// <summary>Two subscribers stop in order and miss some messages. Their publisher is killed, which leaves a WAL behind.</summary>
     private async Task GoOnFromFilesAsync(Libraries before, Libraries after)

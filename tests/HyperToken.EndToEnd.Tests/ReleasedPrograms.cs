@@ -30,3 +30,9 @@ public sealed class ReleasedFactAttribute : FactAttribute
             Skip = $"{ReleasedPrograms.Variable} is not set: see .ci/build-released";
     }
 }
+
+/// <inheritdoc cref="ReleasedFactAttribute"/>
+public sealed class ReleasedTheoryAttribute : TheoryAttribute
+{
+    public ReleasedTheoryAttribute() => Skip = new ReleasedFactAttribute().Skip;
+}

@@ -33,7 +33,7 @@ internal sealed class Reporter : ReceiveActor
         Confirmable Begin(Confirmable number)
         {
             // Read the clock before the mark. Otherwise a pause between the two would date an unmarked message too late.
-            reports.Write(Report.Now, number.MayBeRepeated ? $"{kind}-marked" : kind, number.Message);
+            reports.Write(Report.Now, number.MayBeRepeated ? $"{kind}-marked" : kind, ((string)number.Message).TrimEnd());
             return number;
         }
 

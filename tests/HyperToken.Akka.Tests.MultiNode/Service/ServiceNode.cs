@@ -34,6 +34,9 @@ internal sealed class ServiceNode(string name, string logs)
     /// <summary>Whether the spec expects the process to end.</summary>
     public bool MayEnd { get; set; }
 
+    /// <summary>The number of messages that it was told to publish.</summary>
+    public int Ordered { get; private set; }
+
     /// <summary>The messages for which <c>PublishAsync</c> has succeeded.</summary>
     public List<Number> Accepted { get; } = [];
 
@@ -78,7 +81,13 @@ internal sealed class ServiceNode(string name, string logs)
     public void Join(ServiceNode node) => _process!.Send("join", node.Address);
 
     /// <summary>Publishes the next numbers, without waiting for one before the next.</summary>
-    public void Publish(int count) => _process!.Send("publish", $"{count}");
+    public void Publish(int count) => Order(count, $"{count}");
+
+    /// <summary>Lets a <see cref="PlainProgram"/> publish the next numbers, padded to a length.</summary>
+    public void Publish(int count, int length) => Order(count, $"{count} {length}");
+
+    /// <summary>Gives a <see cref="PlainProgram"/> a named subscription from the beginning of the log.</summary>
+    public void Replay() => _process!.Send("replay", "");
 
     /// <summary>Begins an orderly shutdown.</summary>
     public void Stop()
@@ -113,6 +122,12 @@ internal sealed class ServiceNode(string name, string logs)
     }
 
     public override string ToString() => $"{name}-{Life}";
+
+    private void Order(int count, string text)
+    {
+        Ordered += count;
+        _process!.Send("publish", text);
+    }
 
     private void OnReport(Report report)
     {

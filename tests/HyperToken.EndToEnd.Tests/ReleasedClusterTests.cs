@@ -1,0 +1,111 @@
+extern alias specs;
+
+using specs::HyperToken.MultiNode.Service;
+
+namespace HyperToken.EndToEnd.Tests;
+
+/// <summary>Today's members send each other no signatures. A released node that joins them must still hear everything, once.</summary>
+public sealed class ReleasedClusterTests : IAsyncLifetime
+{
+    private const string Plain = $"{PlainProgram.IsChosen} = on";
+    private const int Short = 256;
+    private const int Long = 16 << 10;
+
+    private readonly MixedService _service = new();
+
+    [ReleasedTheory]
+    [InlineData(false, "on")]
+    [InlineData(false, "required")]
+    [InlineData(true, "on")]
+    [InlineData(true, "required")]
+    public async Task A_released_node_should_join_while_members_publish_and_share_bursts_with_them(bool knowsPacks, string signatures)
+    {
+        var (first, second) = await StartMembersAsync(hasFiles: false);
+        _service.OnTick = () => Array.ForEach([first, second], member => member.Publish(1));
+        var released = await JoinAsync(first, knowsPacks, $"hypertoken.signatures = {signatures}");
+        var before = new Dictionary<string, int> { [first.Name] = first.Ordered, [second.Name] = second.Ordered };
+        await _service.UntilAsync("it hears both", () => released.Plain.HighestOf(first) > 0 && released.Plain.HighestOf(second) > 0);
+        _service.OnTick = null;
+
+        ServiceNode[] nodes = [first, second, released];
+        foreach (var publisher in (ServiceNode[])[second, released])
+        {
+            await PublishAsync(publisher, count: 3_000, Short);
+            await PublishAsync(publisher, count: 300, Long);
+        }
+
+        await PublishAsync(first, count: 1, Short);
+
+        Number[] sinceStart = [.. _service.Accepted.Where(number => number.Value > before.GetValueOrDefault(number.Node))];
+        await _service.UntilAsync("the released node hears everything since its start", () => !sinceStart.Any(released.Plain.Lacks));
+        await _service.UntilAsync("the members hear everything", () => !nodes[..2].Any(node => _service.Accepted.Any(node.Plain.Lacks)));
+        Assert.All(nodes, node => Assert.Null(node.Plain.Fault));
+    }
+
+    [ReleasedTheory]
+    [InlineData(false, "on")]
+    [InlineData(false, "required")]
+    [InlineData(true, "on")]
+    [InlineData(true, "required")]
+    public async Task A_released_node_should_catch_up_on_what_members_have_sent_without_signatures(bool knowsPacks, string signatures)
+    {
+        var (first, second) = await StartMembersAsync(hasFiles: false);
+        await PublishAsync(first, count: 500, Short);
+        await PublishAsync(second, count: 20, Long);
+
+        var released = await JoinAsync(first, knowsPacks, $"hypertoken.signatures = {signatures}\nhypertoken.broadcast.catch-up = on");
+
+        await _service.UntilAsync("it has caught up", () => !_service.Accepted.Any(released.Plain.Lacks));
+        Assert.Equal(0, released.Plain.Repeated);
+    }
+
+    [ReleasedTheory]
+    [InlineData(false, "on")]
+    [InlineData(false, "required")]
+    [InlineData(true, "on")]
+    [InlineData(true, "required")]
+    public async Task A_released_node_should_replay_the_logs_of_members_from_the_beginning(bool hasFiles, string signatures)
+    {
+        var (first, second) = await StartMembersAsync(hasFiles);
+        await PublishAsync(first, count: 500, Short);
+        await PublishAsync(second, count: 20, Long);
+        var released = await JoinAsync(first, knowsPacks: true, $"hypertoken.signatures = {signatures}");
+
+        released.Replay();
+        await PublishAsync(second, count: 20, Short);
+
+        await _service.HearAsync(released);
+        Assert.Equal((0, 0), (released.Named.Repeated, released.Named.Marked));
+        Assert.DoesNotContain("not signed by its publisher", MixedService.LogOf(released));
+    }
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public Task DisposeAsync() => _service.DisposeAsync().AsTask();
+
+    /// <summary>Starts two of today's nodes, and waits until they have heard each other.</summary>
+    private async Task<(ServiceNode First, ServiceNode Second)> StartMembersAsync(bool hasFiles)
+    {
+        var (first, second) = (_service.Add("first", hasFiles), _service.Add("second", hasFiles));
+        await _service.StartAsync(first, Libraries.Today, seed: first, Plain);
+        await _service.StartAsync(second, Libraries.Today, seed: first, Plain);
+        await _service.PublishAsync(second);
+        await _service.UntilAsync("the first node hears the second", () => !second.Accepted.Any(first.Plain.Lacks));
+        await _service.PublishAsync(first);
+        await _service.UntilAsync("the second node hears the first", () => !first.Accepted.Any(second.Plain.Lacks));
+        return (first, second);
+    }
+
+    private async Task<ServiceNode> JoinAsync(ServiceNode seed, bool knowsPacks, string settings)
+    {
+        var released = _service.Add("released");
+        await _service.StartAsync(released, knowsPacks ? Libraries.Released : Libraries.BeforePacks, seed, $"{Plain}\n{settings}");
+        return released;
+    }
+
+    private Task PublishAsync(ServiceNode node, int count, int length)
+    {
+        node.Publish(count, length);
+        return _service.UntilAsync($"{node} has published", () => node.Accepted.Count >= node.Ordered);
+    }
+}
