@@ -7,7 +7,6 @@ using Akka.Event;
 using Akka.Routing;
 using HyperToken.Configuration;
 using HyperToken.Overlay.Topics;
-using HyperToken.Overlay.Wiring;
 using HyperToken.Topics;
 
 namespace HyperToken.Clustering;

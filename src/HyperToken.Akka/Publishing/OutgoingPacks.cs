@@ -17,12 +17,17 @@ internal sealed class OutgoingPacks
     /// <summary>A frame for each pack and link. The frames of a pack share its bytes.</summary>
     public List<(ILink Link, BroadcastFrame Frame)> Copies { get; } = [];
 
+    /// <summary>The number of packs.</summary>
+    public int Count { get; private set; }
+
     /// <summary>The length of the packs, each counted once.</summary>
     public int Bytes { get; private set; }
 
     public void Add(ILink link, BroadcastFrame frame)
     {
-        Bytes += Copies is [.., var last] && last.Frame.Envelope == frame.Envelope ? 0 : frame.Envelope.Length;
+        if (Copies is not [.., var last] || last.Frame.Envelope != frame.Envelope)
+            (Count, Bytes) = (Count + 1, Bytes + frame.Envelope.Length);
+
         Copies.Add((link, frame));
     }
 

@@ -45,6 +45,9 @@ internal sealed class PublishQueue(PublishSettings settings)
     /// <inheritdoc cref="Pause"/>
     public bool IsPaused => Volatile.Read(ref _isPaused);
 
+    /// <inheritdoc cref="SetHeldBack"/>
+    public bool IsHeldBack => Volatile.Read(ref _isHeldBack);
+
     private int Waiting => _waiting.Count + _patient.Count;
 
     /// <summary>Publications that gathered during a pause do not count while the peer works them off.</summary>

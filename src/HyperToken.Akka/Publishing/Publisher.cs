@@ -6,7 +6,6 @@ using HyperToken.Log;
 using HyperToken.Metrics;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Broadcast.Packs;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
@@ -48,6 +47,10 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
 
     /// <summary>The time at which <see cref="Continue"/> has to be called, unless a message comes before.</summary>
     public Instant NextDeadline => _lastNotice is PackStream.Demand ? peer.PackDueAt : Instant.Never;
+
+    /// <summary>A link with room has half of its queue left, and an element must not overflow that.</summary>
+    private bool IsElementFull => _packs.Bytes >= Math.Min(ElementBytes, blueprint.Settings.Link.QueueBytes / 4)
+        || _packs.Count >= Math.Max(1, blueprint.Settings.Link.QueueFrames / 4);
 
     private PublishRoom Room => _stream is null || _lastNotice is PackStream.LinksFull || _parts.Log?.Gateway.MayPublish == false
         ? PublishRoom.None
@@ -120,7 +123,7 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
         for (var left = Room.Messages; left > 0 && _packs.Copies.Count == 0 && Room.IsLeft && _queue.TryTake(out var publication); left--)
             Publish(publication, now);
 
-        while (_packs.Bytes < ElementBytes && peer.PackDueAt <= now)
+        while (!IsElementFull && peer.PackDueAt <= now)
         {
             peer.SendPack(now, this);
             _admission.SentTo = peer.LastSentTo;

@@ -1,6 +1,5 @@
 using HyperToken.Overlay.Broadcast.Chunks;
 using HyperToken.Overlay.Broadcast.Leaves;
-using HyperToken.Overlay.Broadcast.Packs;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Broadcast.Tree;
 using HyperToken.Overlay.Identity;

@@ -1,5 +1,4 @@
 using HyperToken.Overlay.Broadcast;
-using HyperToken.Overlay.Broadcast.Packs;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Strategy;

@@ -55,6 +55,21 @@ public sealed class PublishTests : PipeTestKit
     }
 
     [Fact]
+    public async Task A_burst_should_not_overflow_a_short_queue()
+    {
+        var peer = await StartPeerAsync(0);
+        await IntroduceAsync(peer);
+        await peer.BroadcastAsync("line", Line).WaitAsync(Patience);
+        await peer.InspectAsync();
+
+        for (var i = 0; i < 2 * QueueFrames; i++)
+            _ = peer.BroadcastAsync("line", Line);
+
+        await AwaitAssertAsync(async () => Assert.InRange((await LinkToFarEndAsync(peer))!.QueuedFrames, QueueFrames / 2, QueueFrames), Patience);
+        Assert.Equal(0, (await peer.InspectAsync()).Traffic.Dropped);
+    }
+
+    [Fact]
     public async Task Who_waits_should_go_on_when_the_full_link_is_lost()
     {
         var peer = await StartPeerAsync(0);
@@ -95,8 +110,12 @@ public sealed class PublishTests : PipeTestKit
         await peer.BroadcastAsync("line", Line).WaitAsync(Patience);
         await AwaitAssertAsync(async () => Assert.True((await LinkToFarEndAsync(peer))!.QueuedBytes < Line.Length), Patience);
         for (var i = 1; i < Accepted; i++)
+        {
             await peer.BroadcastAsync("line", Line).WaitAsync(Patience);
+            await AwaitAssertAsync(async () => Assert.Equal(i, (await LinkToFarEndAsync(peer))!.QueuedBytes / Line.Length), Patience);
+        }
 
+        await AwaitAssertAsync(() => Assert.True(peer.Memory.Publications.IsHeldBack), Patience);
         var waiting = Enumerable.Range(0, MaxWaiting).Select(_ => peer.BroadcastAsync("line", Line)).ToArray();
         Assert.Equal(MaxWaiting, (await peer.InspectAsync()).WaitingBroadcasts);
         return waiting;

@@ -128,15 +128,14 @@ public sealed class SlowLinkTests : PipeTestKit
         return peers;
     }
 
-    /// <summary>Now and then waits until the others have taken everything: it is the slow link alone that falls behind.</summary>
+    /// <summary>Waits until the others have each message, so that each is one frame, and only the slow link falls behind.</summary>
     private async Task PublishAsync(HyperTokenPeer peer, Func<int, Task> meanwhile)
     {
         for (var i = 0; i < Messages; i++)
         {
             await peer.BroadcastAsync("line", new byte[1000]);
             await meanwhile(i);
-            if (i % 8 == 7)
-                await OthersAreAtRestAsync(peer);
+            await AwaitConditionAsync(() => _received.Count >= (i + 1) * (Peers - 1), Patience, TimeSpan.FromMilliseconds(1));
         }
     }
 

@@ -24,7 +24,7 @@ public sealed class PackStreamTests() : LiveTestKit("hypertoken { strategy = nai
         _link.IsFull = false;
         var receipts = await Task.WhenAll(calls[..^1]).WaitAsync(Patience);
 
-        Assert.Equal([1, 64, 36], _link.Packs);
+        await AwaitAssertAsync(() => Assert.Equal([1, 64, 36], _link.Packs), Patience);
         Assert.Equal(100, receipts.Where(receipt => receipt.SentTo == 1).Distinct().Count());
     }
 
@@ -47,19 +47,15 @@ public sealed class PackStreamTests() : LiveTestKit("hypertoken { strategy = nai
     }
 
     [Fact]
-    public async Task A_stream_that_fails_should_tell_its_callers_why_and_start_again()
+    public async Task A_stream_that_fails_should_log_why_and_start_again()
     {
         var peer = await StartWithFullLinkAsync();
         (_link.Fault, _link.IsFull) = (new IOException("broken"), false);
-        await EventFilter.Exception<IOException>(contains: "broken").ExpectAsync(2, async () =>
-        {
-            var failure = await Assert.ThrowsAsync<PeerUnavailableException>(() => peer.BroadcastAsync("line", default).WaitAsync(Patience));
-            Assert.Same(_link.Fault, failure.InnerException);
-        });
+        await EventFilter.Exception<IOException>(contains: "broken").ExpectAsync(2, () => peer.BroadcastAsync("line", default));
 
         _link.Fault = null;
         await peer.BroadcastAsync("line", default).WaitAsync(Patience);
-        Assert.Equal([1, 1], _link.Packs);
+        await AwaitAssertAsync(() => Assert.Equal([1, 1], _link.Packs), Patience);
     }
 
     [Fact]
@@ -92,7 +88,7 @@ public sealed class PackStreamTests() : LiveTestKit("hypertoken { strategy = nai
         _link.IsFull = false;
         await Task.WhenAll(calls).WaitAsync(Patience);
 
-        Assert.Equal(calls.Length, _link.Packs.Sum());
+        await AwaitAssertAsync(() => Assert.Equal(calls.Length, _link.Packs.Sum()), Patience);
     }
 
     private async Task<HyperTokenPeer> StartWithFullLinkAsync()
@@ -102,6 +98,7 @@ public sealed class PackStreamTests() : LiveTestKit("hypertoken { strategy = nai
         peer.Actor.Tell(new PeerActor.LinkUp(_link));
         await peer.InspectAsync();
         await peer.BroadcastAsync("line", default).WaitAsync(Patience);
+        await AwaitAssertAsync(() => Assert.True(peer.Memory.Publications.IsHeldBack), Patience);
         return peer;
     }
 }

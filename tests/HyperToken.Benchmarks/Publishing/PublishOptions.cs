@@ -31,8 +31,8 @@ internal sealed record PublishOptions
     /// <summary>Whether process ids and single measurements go to the error output.</summary>
     public bool IsVerbose { get; private init; }
 
-    /// <summary>The cases share the warm-up of a system. Even a single one needs some seconds until its code is optimized.</summary>
-    public TimeSpan WarmUpOfCase => (WarmUp ?? TimeSpan.FromSeconds(Math.Max(5, 2 * Cases.Count))) / Cases.Count;
+    /// <summary>The cases share the warm-up of a system. On two busy cores, the runtime needs about 25 s to optimize all code.</summary>
+    public TimeSpan WarmUpOfCase => (WarmUp ?? TimeSpan.FromSeconds(36)) / Cases.Count;
 
     private static string CaseNames => string.Join(',', Case.All.Select(load => load.Name));
 

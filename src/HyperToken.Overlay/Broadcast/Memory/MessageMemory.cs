@@ -1,5 +1,4 @@
 using HyperToken.Overlay.Broadcast.Chunks;
-using HyperToken.Overlay.Broadcast.Packs;
 using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
