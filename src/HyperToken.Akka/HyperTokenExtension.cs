@@ -190,7 +190,9 @@ public sealed class HyperTokenExtension : IExtension
         return settings with
         {
             Link = settings.Link with { IsInClosedCluster = isInClosedCluster },
-            Publish = options.Cluster is null ? settings.Publish : settings.Publish.ForCluster(settings.Link.QueueFrames, settings.Link.QueueBytes),
+            Publish = options.Cluster is null
+                ? settings.Publish
+                : settings.Publish.ForCluster(settings.Link.QueueFrames, settings.Link.QueueBytes),
             Peer = settings.Peer.For(self) with
             {
                 DelaysAcks = options.DelaysAcks && AckPolicy.Suits(settings.Publish),

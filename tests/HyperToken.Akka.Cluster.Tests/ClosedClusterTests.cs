@@ -94,7 +94,9 @@ public sealed class ClosedClusterTests : IAsyncLifetime
         Directory.Delete(_folder, recursive: true);
     }
 
-    /// <summary>Counts the objects that a node keeps. It stops the peer first, because only that may read its memory while it runs.</summary>
+    /// <summary>
+    /// Counts the objects that a node keeps. It stops the peer first, because only that may read its memory while it runs.
+    /// </summary>
     private static async Task<(int Signed, int Unsigned)> StopAndCountAsync(ClusterNode node)
     {
         await node.Peer.Peer.KillAsync();

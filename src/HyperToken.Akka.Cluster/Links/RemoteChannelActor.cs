@@ -26,7 +26,9 @@ internal sealed class RemoteChannelActor : UntypedActor, IWithTimers
         _channel = channel;
         _keepAlive = keepAlive;
         channel.Begin(Self);
-        other.Tell(asked is null ? new Open(KnowsSums: true, linksDirectly, _takesMore) : new Opened(KnowsSums: true, linksDirectly, _takesMore), Self);
+        other.Tell(
+            asked is null ? new Open(KnowsSums: true, linksDirectly, _takesMore) : new Opened(KnowsSums: true, linksDirectly, _takesMore),
+            Self);
         if (asked is not null)
             channel.Open(other, asked.KnowsSums, LimitsWith(asked.TakesMore));
     }

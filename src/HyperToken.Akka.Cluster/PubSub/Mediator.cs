@@ -89,7 +89,8 @@ internal sealed class Mediator(Task<ClusterPeer> starting, DistributedPubSubSett
                 break;
             case Subscribe subscribe:
                 var request =
-                    _topics.Handle.Subscription(RegistrationOf(subscribe.Topic, subscribe.Group), subscribe.Ref) with { StartsRouter = true };
+                    _topics.Handle.Subscription(RegistrationOf(subscribe.Topic, subscribe.Group), subscribe.Ref)
+                        with { StartsRouter = true };
                 _topics.Actor.Tell(new TopicHost.AcknowledgedRequest(request, new SubscribeAck(subscribe), sender, Self));
                 _original.Tell(subscribe, ActorRefs.Nobody);
                 break;

@@ -41,7 +41,9 @@ internal interface ILink : IAttachment
     /// <summary>Accepts a frame, to send or to drop it as its limits say; false when the link is closed.</summary>
     bool TrySend(in EncodedFrame frame, Instant now);
 
-    /// <summary>The same for a frame that no other will follow at once. The caller's thread may write it, which is quicker than a wake-up.</summary>
+    /// <summary>
+    /// The same for a frame that no other will follow at once. The caller's thread may write it, which is quicker than a wake-up.
+    /// </summary>
     bool TrySendAlone(in EncodedFrame frame, Instant now) => TrySend(frame, now);
 
     /// <summary>Whether the publisher may go on; if not, the link calls <paramref name="onRoom"/> when it may, or when the link closes.</summary>

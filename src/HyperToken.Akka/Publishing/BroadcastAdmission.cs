@@ -4,7 +4,9 @@ using HyperToken.Peers;
 
 namespace HyperToken.Publishing;
 
-/// <summary>Numbers a broadcast in its caller's thread. A caller that waits for more, such as a file or a count, waits for the actor.</summary>
+/// <summary>
+/// Numbers a broadcast in its caller's thread. A caller that waits for more, such as a file or a count, waits for the actor.
+/// </summary>
 internal sealed class BroadcastAdmission : IAdmission
 {
     private const int Unknown = -1;

@@ -14,7 +14,8 @@ namespace HyperToken.Publishing;
 /// <param name="clock">The peer's clock.</param>
 /// <param name="onFull">Called when demand ends because the links are full, with a way to name further links of that pack.</param>
 /// <param name="onClosed">Called with each frame whose link has closed since the core chose it.</param>
-internal sealed class FanOutSink(PeerClock clock, Action<Action<ILink>> onFull, Action<Contact, Frame> onClosed) : GraphStage<SinkShape<OutgoingPacks>>
+internal sealed class FanOutSink(PeerClock clock, Action<Action<ILink>> onFull, Action<Contact, Frame> onClosed)
+    : GraphStage<SinkShape<OutgoingPacks>>
 {
     public override SinkShape<OutgoingPacks> Shape { get; } = new(new Inlet<OutgoingPacks>("FanOut.in"));
 

@@ -31,7 +31,9 @@ internal sealed class OutgoingPacks
         Copies.Add((link, frame));
     }
 
-    /// <summary>Gives the links their frames, unless that is done. The peer's actor does it itself if it cannot wait for the stream.</summary>
+    /// <summary>
+    /// Gives the links their frames, unless that is done. The peer's actor does it itself if it cannot wait for the stream.
+    /// </summary>
     /// <param name="now">The current time.</param>
     /// <param name="onClosed">Called with each frame whose link has closed since the core chose it.</param>
     public void Send(Instant now, Action<Contact, Frame> onClosed)

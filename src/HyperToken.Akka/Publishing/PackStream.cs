@@ -66,7 +66,8 @@ internal sealed class PackStream
                 SetHandler(_out, this);
             }
 
-            public override void OnPull() => _stream.Tell(_demand ??= new Demand(_stream, GetAsyncCallback<OutgoingPacks>(pack => Push(_out, pack))));
+            public override void OnPull() =>
+                _stream.Tell(_demand ??= new Demand(_stream, GetAsyncCallback<OutgoingPacks>(pack => Push(_out, pack))));
 
             public override void OnDownstreamFinish(Exception cause)
             {

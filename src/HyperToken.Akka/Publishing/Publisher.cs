@@ -95,7 +95,8 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
             return;
         }
 
-        log.Error(ended.Cause, "The stream of broadcasts of peer {0} has failed, and starts again. Repair brings its last messages", peer.Self.Id.ShortId);
+        log.Error(ended.Cause, "The stream of broadcasts of peer {0} has failed, and starts again. Repair brings its last messages",
+            peer.Self.Id.ShortId);
         _stream = new PackStream(self, blueprint.Clock, blueprint.Materializer);
     }
 
@@ -233,7 +234,8 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
     /// <summary>Lets the stream count a link over which its last pack is sent again. A leaf would otherwise wait for a frozen supernode.</summary>
     public void NoteFailover(Contact to, BroadcastFrame frame)
     {
-        if (_lastNotice is PackStream.LinksFull full && _pushed.Copies[^1].Frame.Envelope == frame.Envelope && links.Find(to.Id) is { } link)
+        if (_lastNotice is PackStream.LinksFull full && _pushed.Copies[^1].Frame.Envelope == frame.Envelope
+            && links.Find(to.Id) is { } link)
             full.AddLink(link);
     }
 

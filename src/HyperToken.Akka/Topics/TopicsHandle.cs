@@ -41,7 +41,9 @@ internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicRe
         return new AddSubscriber(to, new HostRef(subscriber));
     }
 
-    /// <summary>Hands this node's subscribers an object before its call ends, so that the caller's next request cannot overtake it.</summary>
+    /// <summary>
+    /// Hands this node's subscribers an object before its call ends, so that the caller's next request cannot overtake it.
+    /// </summary>
     public void TellOfOwn(OwnObjectBroadcast echo)
     {
         if (_subscribed.MayInclude(echo.Topic))

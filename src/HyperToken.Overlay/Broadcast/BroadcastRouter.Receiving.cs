@@ -53,7 +53,9 @@ public sealed partial class BroadcastRouter
         if (_memory.Signatures is not { } signatures || message.Chunk is not null)
             return null;
         if (trust == LinkTrust.Cluster && _memory.Cluster?.Includes(from.Id) == true)
-            return message.Proof is null && (message.Origin == from.Id || signatures.Signs(message)) ? MessageForm.Unsigned : MessageForm.Whole;
+            return message.Proof is null && (message.Origin == from.Id || signatures.Signs(message))
+                ? MessageForm.Unsigned
+                : MessageForm.Whole;
 
         return signatures.MayPostpone(from, message, trust, _random) ? MessageForm.Unchecked : null;
     }

@@ -106,9 +106,13 @@ public sealed record PublishSettings
     /// <summary>Returns the same settings for publishers that produce nothing more while their messages wait, so that none needs to be refused.</summary>
     public PublishSettings ForPatient() => this with { MaxWaiting = int.MaxValue, MaxWait = TimeSpan.FromDays(1) };
 
-    /// <summary>Returns the settings for a member of a cluster, who waits for the slowest member before the link to it has to drop.</summary>
+    /// <summary>
+    /// Returns the settings for a member of a cluster, who waits for the slowest member before the link to it has to drop.
+    /// </summary>
     /// <param name="frames">The number of broadcasts that a link's queue holds.</param>
     /// <param name="bytes">Their length.</param>
-    internal PublishSettings ForCluster(int frames, int bytes) =>
-        this with { MaxAwaited = new PublishRoom(Math.Max(LeastAwaited.Messages, frames / 4 * 3), Math.Max(LeastAwaited.Bytes, bytes / 4 * 3)) };
+    internal PublishSettings ForCluster(int frames, int bytes) => this with
+    {
+        MaxAwaited = new PublishRoom(Math.Max(LeastAwaited.Messages, frames / 4 * 3), Math.Max(LeastAwaited.Bytes, bytes / 4 * 3)),
+    };
 }

@@ -36,7 +36,9 @@ public sealed class Envelope
     /// <summary>Whether the message must not be sent yet, because its origin, this peer, has yet to sign it.</summary>
     internal bool AwaitsSignature { get; set; }
 
-    /// <summary>Whether the bytes lie in a <see cref="Repair.MessageArchive"/>, which will overwrite them. It must not leave its peer then.</summary>
+    /// <summary>
+    /// Whether the bytes lie in a <see cref="Repair.MessageArchive"/>, which will overwrite them. It must not leave its peer then.
+    /// </summary>
     internal bool IsArchived { get; private init; }
 
     /// <summary>The message's id, computed from the content.</summary>

@@ -161,9 +161,9 @@ public sealed partial class PeerComponent
     internal PublishRoom RoomToPublish(PublishSettings limits) => _broadcasts.RoomWithin(limits);
 
     /// <summary>
-    /// Broadcasts a message through the send buffer, unless it is too long for that. The host calls <see cref="SendPack(Instant, IPeerOutput)"/> from
-    /// <see cref="PackDueAt"/> on, when its links have room. It unpacks for peers whose hello lacks <see cref="LinkAbilities.Packs"/>.
-    /// The payload must not change afterwards.
+    /// Broadcasts a message through the send buffer, unless it is too long for that. The host calls <see cref="SendPack(Instant,
+    /// IPeerOutput)"/> from <see cref="PackDueAt"/> on, when its links have room. It unpacks for peers whose hello lacks <see
+    /// cref="LinkAbilities.Packs"/>. The payload must not change afterwards.
     /// </summary>
     /// <returns>The message with its number.</returns>
     /// <exception cref="ArgumentException">The type or the payload is too long.</exception>

@@ -170,7 +170,9 @@ public sealed partial class PeerComponent
         AdvanceFeatures(turn);
     }
 
-    /// <summary>Empties the send buffer of a peer that is alone: its first neighbour should not get what was said before its time.</summary>
+    /// <summary>
+    /// Empties the send buffer of a peer that is alone: its first neighbour should not get what was said before its time.
+    /// </summary>
     internal void BeforeLinkOpens(Instant now, IPeerOutput output)
     {
         if (IsAlone)

@@ -86,7 +86,10 @@ public sealed class TopicInbox
 
     /// <summary>Returns messages that have arrived before, in the order of their publishers.</summary>
     /// <param name="recent">All broadcasts that the peer still keeps, in the order of their arrival.</param>
-    /// <param name="withWaiting">Whether to include those that <see cref="Hear(EnvelopeBody, Instant, Action{TopicMessage})"/> or <see cref="Advance"/> will deliver later, because they wait for earlier ones.</param>
+    /// <param name="withWaiting">
+    /// Whether to include those that <see cref="Hear(EnvelopeBody, Instant, Action{TopicMessage})"/> or <see cref="Advance"/> will deliver
+    /// later, because they wait for earlier ones.
+    /// </param>
     public IEnumerable<TopicMessage> Replay(IReadOnlyList<EnvelopeBody> recent, bool withWaiting)
     {
         ArgumentNullException.ThrowIfNull(recent);

@@ -12,7 +12,9 @@ namespace HyperToken.Overlay.Topics;
 /// </summary>
 internal static class TopicPayloadCodec
 {
-    /// <summary>The last message that this thread has read. The next one mostly has the same texts, which then need no new strings.</summary>
+    /// <summary>
+    /// The last message that this thread has read. The next one mostly has the same texts, which then need no new strings.
+    /// </summary>
     [ThreadStatic]
     private static Texts? _last;
 

@@ -57,7 +57,9 @@ internal enum LinkAbilities : ulong
 
     All = Packs | Log | Sessions | HandOver | Steering | LateAcks,
 
-    /// <summary>Broadcasts without a signature, from other members of a closed cluster. It depends on settings, so it is not in <see cref="All"/>.</summary>
+    /// <summary>
+    /// Broadcasts without a signature, from other members of a closed cluster. It depends on settings, so it is not in <see cref="All"/>.
+    /// </summary>
     ClosedCluster = 64,
 }
 

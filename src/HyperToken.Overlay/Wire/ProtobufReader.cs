@@ -21,7 +21,8 @@ internal static class ProtobufReader
 
     /// <summary>
     /// Reads a whole message with its generated parser, except for one field of bytes, which stays where it is. Returns null if the message
-    /// is malformed. If it has parts that only the generated parser knows, that reads the field too, and <paramref name="content"/> is null.
+    /// is malformed. If it has parts that only the generated parser knows, that reads the field too, and <paramref name="content"/> is
+    /// null.
     /// </summary>
     public static TMessage? TryParseAround<TMessage>(
         MessageParser<TMessage> parser, ReadOnlyMemory<byte> bytes, int field, out ReadOnlyMemory<byte>? content)

@@ -65,7 +65,8 @@ public sealed class PublishTests : PipeTestKit
         for (var i = 0; i < 2 * QueueFrames; i++)
             _ = peer.BroadcastAsync("line", Line);
 
-        await AwaitAssertAsync(async () => Assert.InRange((await LinkToFarEndAsync(peer))!.QueuedFrames, QueueFrames / 2, QueueFrames), Patience);
+        await AwaitAssertAsync(
+            async () => Assert.InRange((await LinkToFarEndAsync(peer))!.QueuedFrames, QueueFrames / 2, QueueFrames), Patience);
         Assert.Equal(0, (await peer.InspectAsync()).Traffic.Dropped);
     }
 

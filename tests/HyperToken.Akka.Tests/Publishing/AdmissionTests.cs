@@ -82,7 +82,8 @@ public sealed class AdmissionTests() : LiveTestKit("hypertoken.topics.selective 
         foreach (var (number, receipt) in receipts.Index())
         {
             var heard = await FishForMessageAsync<IPeerEvent>(each => each is MessageReceived { Body.Type: "line" }, Patience);
-            Assert.Equal((receipt.Id, number, 1), (((MessageReceived)heard).Id, ((MessageReceived)heard).Body.Payload.Span[0], receipt.SentTo));
+            Assert.Equal(
+                (receipt.Id, number, 1), (((MessageReceived)heard).Id, ((MessageReceived)heard).Body.Payload.Span[0], receipt.SentTo));
         }
     }
 

@@ -30,7 +30,9 @@ internal sealed class ClusterQueues
     private (Instant Since, int Arrivals, TimeSpan Sum) _late;
     private (TimeSpan Delay, Instant Until) _overload;
 
-    /// <summary>Returns how long a pack waits after the last one. While packets stand in queues, more short ones would only add to them.</summary>
+    /// <summary>
+    /// Returns how long a pack waits after the last one. While packets stand in queues, more short ones would only add to them.
+    /// </summary>
     public TimeSpan PauseFor(SendBuffer buffer) =>
         buffer.Count < EnoughMessages && buffer.LastLeftAt < _overload.Until ? _overload.Delay : TimeSpan.Zero;
 

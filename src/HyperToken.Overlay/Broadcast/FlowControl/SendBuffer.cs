@@ -11,7 +11,9 @@ internal sealed class SendBuffer
     /// <summary>Enough to keep a publisher going between two turns of its peer. A crash of the process loses what is here.</summary>
     public static readonly PublishRoom Capacity = new(Messages: 16 * Pack.MaxMessages, Bytes: 256 << 10);
 
-    /// <summary>The time after one pack at which the next leaves without an acknowledgement, so that a long way adds no round trip.</summary>
+    /// <summary>
+    /// The time after one pack at which the next leaves without an acknowledgement, so that a long way adds no round trip.
+    /// </summary>
     public static readonly TimeSpan AckWait = TimeSpan.FromMilliseconds(5);
 
     /// <summary>A pack waits longer while the network is late, but never longer than this.</summary>

@@ -87,9 +87,12 @@ public sealed class HeldMessage
     }
 
     /// <summary>Takes the bytes out of the archive, if they are there.</summary>
-    internal Envelope Restore() => _envelope.IsArchived ? _envelope = _envelope.In(_envelope.Bytes.ToArray(), isArchived: false) : _envelope;
+    internal Envelope Restore() =>
+        _envelope.IsArchived ? _envelope = _envelope.In(_envelope.Bytes.ToArray(), isArchived: false) : _envelope;
 
-    /// <summary>Adds the signature that this peer has left out. The envelope is a new one, because links may be reading the old one.</summary>
+    /// <summary>
+    /// Adds the signature that this peer has left out. The envelope is a new one, because links may be reading the old one.
+    /// </summary>
     internal void Sign(MessageSigner signer) =>
         (_envelope, Form) = (_envelope.In(signer.SignLate(Envelope).Bytes, isArchived: false), MessageForm.Whole);
 

@@ -279,7 +279,9 @@ public sealed class MessageMemory
         return received.TryNextMissing(from, to, out missing);
     }
 
-    /// <summary>Starts a <see cref="MessageArchive"/>. Peers that share their envelopes within a process are better off without one.</summary>
+    /// <summary>
+    /// Starts a <see cref="MessageArchive"/>. Peers that share their envelopes within a process are better off without one.
+    /// </summary>
     internal void UseArchive() => _archive ??= _window.Gone + _window.Count == 0 ? new MessageArchive(_window) : null;
 
     /// <inheritdoc cref="MessageArchive.Advance"/>

@@ -138,7 +138,8 @@ internal static class PackCodec
                 case Messages.PackedMessage.PayloadFieldNumber:
                     payload = reader.ContentIn(fields);
                     break;
-                case Messages.PackedMessage.TypeFieldNumber or Messages.PackedMessage.ClientIdFieldNumber when !Utf8.IsValid(reader.Content):
+                case Messages.PackedMessage.TypeFieldNumber or Messages.PackedMessage.ClientIdFieldNumber
+                    when !Utf8.IsValid(reader.Content):
                     return null;
                 case Messages.PackedMessage.TypeFieldNumber:
                     type = Encoding.UTF8.GetString(reader.Content);

@@ -236,7 +236,8 @@ internal sealed class RepairExchange : IPeerFeature
             return;
 
         Send(first, digest, turn.Output);
-        if (any is not null && any.Id != first.Id && (_memory.RecipientOf(any) == _memory.RecipientOf(first) ? digest : Latest(any, turn.Now)) is { } other)
+        if (any is not null && any.Id != first.Id
+            && (_memory.RecipientOf(any) == _memory.RecipientOf(first) ? digest : Latest(any, turn.Now)) is { } other)
             Send(any, other, turn.Output);
 
         // During a burst, a digest of the latest messages cannot list all of them. Send a full digest soon instead of waiting for

@@ -32,7 +32,8 @@ internal sealed class SenderLack
     public bool IsIn(DigestFrame digest, MessageRing window, Instant since, bool isWhole, Instant now, Recipient? sender = null)
     {
         var first = window.FirstSince(since);
-        return Find(digest, window, isWhole ? first : Math.Max(first, window.FirstSince(now + -Youngest) - Sample), most: 1, now, sender ?? PlanSet.All).Count > 0;
+        return Find(digest, window, isWhole ? first : Math.Max(first, window.FirstSince(now + -Youngest) - Sample), most: 1, now,
+            sender ?? PlanSet.All).Count > 0;
     }
 
     /// <summary>Returns the messages that arrived here some seconds ago and are missing in a digest, oldest first.</summary>
@@ -42,7 +43,8 @@ internal sealed class SenderLack
     /// <param name="most">The maximum number of messages to return.</param>
     /// <param name="now">The current time.</param>
     /// <param name="sender">The digest's sender. Messages in a form that it does not take are not missing.</param>
-    public IReadOnlyList<HeldMessage> Find(DigestFrame digest, MessageRing window, Instant since, int most, Instant now, Recipient? sender = null) =>
+    public IReadOnlyList<HeldMessage> Find(
+        DigestFrame digest, MessageRing window, Instant since, int most, Instant now, Recipient? sender = null) =>
         Find(digest, window, window.FirstSince(since), most, now, sender ?? PlanSet.All);
 
     /// <summary>

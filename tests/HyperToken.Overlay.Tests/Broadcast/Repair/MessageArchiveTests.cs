@@ -27,7 +27,8 @@ public sealed class MessageArchiveTests
                 handedOut.Add((held.Envelope, (int)held.Sequence));
         }
 
-        handedOut.AddRange(Enumerable.Range(0, memory.Window.Count).Select(i => (memory.Window[i].Envelope, (int)memory.Window[i].Sequence)));
+        handedOut.AddRange(
+            Enumerable.Range(0, memory.Window.Count).Select(i => (memory.Window[i].Envelope, (int)memory.Window[i].Sequence)));
         Assert.All(handedOut, each => AssertIsMessage(each.Number, each.Envelope));
     }
 
@@ -76,7 +77,8 @@ public sealed class MessageArchiveTests
     private static Envelope EnvelopeOf(int number, int bytes) => Envelope.FromWire(EnvelopeCodec.Encode(
         new EnvelopeBody(PeerId.Derive(1, 1), 1, (ulong)number, 0, "line", Enumerable.Repeat((byte)number, bytes).ToArray())));
 
-    private static HeldMessage Keep(MessageMemory memory, int number, int bytes, Instant now) => Keep(memory, EnvelopeOf(number, bytes), now);
+    private static HeldMessage Keep(MessageMemory memory, int number, int bytes, Instant now) =>
+        Keep(memory, EnvelopeOf(number, bytes), now);
 
     private static HeldMessage Keep(MessageMemory memory, Envelope envelope, Instant now)
     {
