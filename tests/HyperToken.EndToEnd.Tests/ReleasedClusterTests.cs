@@ -23,7 +23,6 @@ public sealed class ReleasedClusterTests : IAsyncLifetime
         var (first, second) = await StartMembersAsync(hasFiles: false);
         _service.OnTick = () => Array.ForEach([first, second], member => member.Publish(1));
         var released = await JoinAsync(first, knowsPacks, $"hypertoken.signatures = {signatures}");
-        var before = new Dictionary<string, int> { [first.Name] = first.Ordered, [second.Name] = second.Ordered };
         await _service.UntilAsync("it hears both", () => released.Plain.HighestOf(first) > 0 && released.Plain.HighestOf(second) > 0);
         _service.OnTick = null;
 
@@ -36,8 +35,9 @@ public sealed class ReleasedClusterTests : IAsyncLifetime
 
         await PublishAsync(first, count: 1, Short);
 
-        Number[] sinceStart = [.. _service.Accepted.Where(number => number.Value > before.GetValueOrDefault(number.Node))];
-        await _service.UntilAsync("the released node hears everything since its start", () => !sinceStart.Any(released.Plain.Lacks));
+        // A new node skips what older publishers have said before the first message that reaches it.
+        Number[] due = [.. released.Accepted, .. nodes[..2].SelectMany(member => member.Accepted.SkipWhile(released.Plain.Lacks))];
+        await _service.UntilAsync("the released node hears everything since its first", () => !due.Any(released.Plain.Lacks));
         await _service.UntilAsync("the members hear everything", () => !nodes[..2].Any(node => _service.Accepted.Any(node.Plain.Lacks)));
         Assert.All(nodes, node => Assert.Null(node.Plain.Fault));
     }

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using HyperToken.Overlay.Wire;
 using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Log;
@@ -39,7 +40,7 @@ internal sealed class PageSender(
                 continue;
 
             _freeAt = Instant.Max(_freeAt, context.Now + -Burst);
-            var page = catalog.Find(request.Read.Stream.ToStream()) is { } stream ? PageOf(stream, request.Read) : new Page();
+            var page = catalog.Find(request.Read.Stream.ToStream()) is { } stream ? PageOf(stream, request.Read, peer) : new Page();
             page.AwaitsFile = partners.Known.Any(static each => each is { HasFile: true, IsSilent: true });
             var bytes = page.CalculateSize();
             context.Counters.BytesSent += bytes;
@@ -48,7 +49,7 @@ internal sealed class PageSender(
         }
     }
 
-    private Page PageOf(LogStream stream, ReadPage read)
+    private Page PageOf(LogStream stream, ReadPage read, LogPeer reader)
     {
         var old = read.HasMaxAge ? local.LastBefore(stream, context.TimeOf(read.MaxAge)) : default;
         if (old.Number >= read.First)
@@ -58,6 +59,11 @@ internal sealed class PageSender(
         var room = (int)Math.Clamp(read.MaxBytes, MinBytes, context.PageBytes);
         foreach (var entry in Read(stream, read.First, room).TakeWhile(each => each.First <= read.Last && mayPassOn(each)))
         {
+            // Anybody but a closed member would take it for a forgery. It asks the publisher next, who signs it.
+            if (context.Peer.IsInClosedCluster && stream.NeedsSignatures && !reader.Abilities.HasFlag(LinkAbilities.ClosedCluster)
+                && !entry.HasSignature)
+                break;
+
             var bytes = entry.SignedLate ?? entry.Bytes;
             if (page.Entries.Count > 0 && (read.Offset > 0 || bytes.Length > room))
                 break;

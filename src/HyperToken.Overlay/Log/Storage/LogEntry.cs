@@ -16,7 +16,10 @@ namespace HyperToken.Overlay.Log;
 internal sealed record LogEntry(StreamId Stream, ulong First, ulong Last, Instant At, ReadOnlyMemory<byte> Bytes, bool IsChunked)
 {
     /// <summary>Whether it has a signature, which may be wrong, or counts as if it had one.</summary>
-    public bool IsSigned => IsVouchedFor
+    public bool IsSigned => IsVouchedFor || HasSignature;
+
+    /// <summary>Whether other peers get it with a signature, which may be wrong.</summary>
+    public bool HasSignature => SignedLate is not null
         || (EnvelopeCodec.TrySplit(IsChunked ? Envelopes().First().Bytes : Bytes, out _, out var proof) && proof is not null);
 
     /// <summary>Whether it comes from a member of this peer's closed cluster, in the name of a publisher that signs for others.</summary>
