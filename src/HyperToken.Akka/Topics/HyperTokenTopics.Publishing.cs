@@ -59,7 +59,7 @@ public sealed partial class HyperTokenTopics
     /// <param name="topic">The topic.</param>
     /// <param name="question">The object that subscribers receive.</param>
     /// <param name="limit">How long to wait, at most an hour.</param>
-    /// <exception cref="AskTimeoutException">Nobody has answered in time.</exception>
+    /// <exception cref="AskTimeoutException">No answer has arrived in time. The message says so if one was too long or unreadable.</exception>
     public async Task<T> AskAsync<T>(string topic, object question, TimeSpan limit)
     {
         var answers = await PublishQuestionAsync<T>(topic, question, limit).ConfigureAwait(false);
@@ -67,7 +67,7 @@ public sealed partial class HyperTokenTopics
         return answers.First.IsCompleted
             ? await answers.First.ConfigureAwait(false)
             : throw new AskTimeoutException(
-                $"No subscriber of '{topic}' has answered with a {typeof(T).Name} within {limit.TotalSeconds} s.{(answers.Other is { } other ? $" One has answered {other}." : "")}");
+                $"No subscriber of '{topic}' has answered with a {typeof(T).Name} within {limit.TotalSeconds} s.{answers.Remarks}");
     }
 
     /// <summary>Publishes a question, and returns all answers that arrive within a time, in that order. There may be none.</summary>
@@ -135,7 +135,7 @@ public sealed partial class HyperTokenTopics
 
     private async Task<Answers<T>> PublishQuestionAsync<T>(string topic, object question, TimeSpan limit)
     {
-        var answers = new Answers<T>(((ExtendedActorSystem)Peer.Extension.System).Provider, limit);
+        var answers = new Answers<T>((ExtendedActorSystem)Peer.Extension.System, Handle.Reader, limit);
         await PublishAsync(topic, question, answers).ConfigureAwait(false);
         return answers;
     }

@@ -1,3 +1,8 @@
+using System.Collections;
+using System.Collections.Concurrent;
+using System.Collections.Frozen;
+using System.Collections.Immutable;
+using System.Collections.ObjectModel;
 using System.Text;
 using Akka.Serialization;
 using HyperToken.Overlay.Topics;
@@ -39,6 +44,48 @@ public sealed class ObjectTypeTests : TopicsTestKit
     });
 
     [Fact]
+    public void Collections_should_arrive_with_their_items_in_order()
+    {
+        int[] numbers = [3, 1, 2];
+        var legs = new Dictionary<string, Leg> { ["a"] = new(1) };
+        IEnumerable[] all =
+        [
+            legs.ToImmutableDictionary(), legs.ToImmutableSortedDictionary(), legs.AsReadOnly(), new SortedList<string, Leg>(legs),
+            new ConcurrentDictionary<string, Leg>(legs), ImmutableDictionary<int, object>.Empty.Add(1, Guid.Empty),
+            numbers.ToImmutableArray(), numbers.ToImmutableList(), numbers.ToImmutableHashSet(), numbers.ToImmutableSortedSet(),
+            ImmutableQueue.Create(numbers), new Queue<int>(numbers), new LinkedList<int>(numbers), numbers.AsReadOnly(),
+            ImmutableStack.Create(numbers), new Stack<int>(numbers), new ConcurrentStack<int>(numbers), new Stack<object>(Values),
+        ];
+        Assert.All(all, sent => Assert.All([sent.GetType(), typeof(object)], declared => AssertArrives(sent, declared, sent.GetType())));
+    }
+
+    [Fact]
+    public void Collections_that_no_reader_can_create_should_arrive_as_their_plain_kin()
+    {
+        var legs = new Dictionary<string, Leg> { ["a"] = new(1) };
+        (IEnumerable Sent, Type Declared, Type Read)[] all =
+        [
+            (legs.ToFrozenDictionary(), typeof(IReadOnlyDictionary<string, Leg>), typeof(Dictionary<string, Leg>)),
+            (legs.Keys.ToFrozenSet(), typeof(IReadOnlySet<string>), typeof(HashSet<string>)),
+            (new ReadOnlySet<string>(legs.Keys.ToHashSet()), typeof(IReadOnlySet<string>), typeof(HashSet<string>)),
+            (legs.Keys, typeof(IReadOnlyCollection<string>), typeof(string[])),
+            (legs.Values, typeof(IEnumerable<Leg>), typeof(Leg[])),
+            (legs.ToImmutableDictionary().Values, typeof(IEnumerable<Leg>), typeof(Leg[])),
+        ];
+        Assert.All(all, each => AssertArrives(each.Sent, each.Declared, each.Read));
+    }
+
+    [Fact]
+    public void Empty_immutable_collections_should_arrive_however_often_a_message_holds_them()
+    {
+        var empty = ImmutableDictionary<string, int>.Empty;
+        var (first, second, unset) = ((Box<(object, object, ImmutableArray<int>)>)RoundTrip(
+            new Box<(object, object, ImmutableArray<int>)>((empty, empty, default)))).Content;
+        Assert.All([first, second], read => Assert.Empty(Assert.IsType<ImmutableDictionary<string, int>>(read)));
+        Assert.True(unset.IsDefault);
+    }
+
+    [Fact]
     public void Other_objects_should_be_written_as_Akka_writes_them()
     {
         var leg = new Leg(1);
@@ -67,6 +114,16 @@ public sealed class ObjectTypeTests : TopicsTestKit
     }
 
     private object RoundTrip(object message) => Sys.Serialization.Deserialize(ExactJson.Write(Json.Settings, message), Json.Identifier, "");
+
+    private void AssertArrives(IEnumerable sent, Type declared, Type expected)
+    {
+        var box = typeof(Box<>).MakeGenericType(declared);
+        var read = (IEnumerable)box.GetProperty("Content")!.GetValue(RoundTrip(Activator.CreateInstance(box, sent)!))!;
+        Assert.IsType(expected, read);
+        Assert.Equal(sent.Cast<object>().ToList(), read.Cast<object>().ToList());
+    }
+
+    private sealed record Box<T>(T Content);
 
     private sealed record Leg(int Number);
 

@@ -8,8 +8,8 @@ using Newtonsoft.Json.Serialization;
 namespace HyperToken.Topics;
 
 /// <summary>
-/// Writes JSON that Akka.NET's own serializer reads, and mends two things that it writes wrongly. It names the hidden type behind a
-/// collection expression or a query, which no reader can create. And a <see cref="Guid"/> in a field of type <c>object</c> comes back as a string.
+/// Writes JSON that Akka.NET's own serializer reads, and mends what that writes wrongly: many collections (<see cref="JsonCollections"/>),
+/// and values such as a <see cref="Guid"/> in a field of type <c>object</c>, which come back as strings.
 /// </summary>
 internal static class ExactJson
 {
@@ -27,13 +27,7 @@ internal static class ExactJson
         return Encoding.UTF8.GetBytes(text.ToString());
     }
 
-    private static Type CreatableFor(Type type) =>
-        !type.IsVisible && (type.Name.StartsWith('<') || type.Namespace == typeof(Enumerable).Namespace)
-        && type.GetInterfaces().FirstOrDefault(each => each.IsGenericType && each.GetGenericTypeDefinition() == typeof(IEnumerable<>)) is { } sequence
-            ? sequence.GenericTypeArguments[0].MakeArrayType()
-            : type;
-
-    /// <summary>Calls hidden collections arrays, which fit every interface that they can stand behind.</summary>
+    /// <summary>Gives collections names that a reader can create.</summary>
     private sealed class Binder(ISerializationBinder configured) : ISerializationBinder
     {
         /// <summary>An application's own binder is usually a list of allowed types, which lacks the simple ones.</summary>
@@ -42,7 +36,7 @@ internal static class ExactJson
         public Type BindToType(string? assemblyName, string typeName) => configured.BindToType(assemblyName, typeName);
 
         public void BindToName(Type serializedType, out string? assemblyName, out string? typeName) =>
-            configured.BindToName(Creatable.GetOrAdd(serializedType, CreatableFor), out assemblyName, out typeName);
+            configured.BindToName(Creatable.GetOrAdd(serializedType, JsonCollections.CreatableFor), out assemblyName, out typeName);
     }
 
     /// <summary>Finds the fields, items and dictionary values of type <c>object</c>.</summary>
@@ -61,6 +55,7 @@ internal static class ExactJson
             if ((contract as JsonArrayContract)?.CollectionItemType == typeof(object) || (contract as JsonDictionaryContract)?.DictionaryValueType == typeof(object))
                 ((JsonContainerContract)contract).ItemConverter ??= UntypedValue.Instance;
 
+            JsonCollections.Adjust(contract);
             return contract;
         }
     }

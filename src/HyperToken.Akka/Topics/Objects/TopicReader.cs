@@ -20,6 +20,7 @@ internal sealed class TopicReader(ExtendedActorSystem system)
 
     private readonly ILoggingAdapter _log = Logging.GetLogger(system, typeof(TopicReader));
     private readonly ConcurrentDictionary<string, long> _unreadable = new();
+    private readonly Lazy<TopicWriter> _answerWriter = new(() => new TopicWriter(system));
     private readonly int _jsonId = SerializerIdentifierHelper.GetSerializerIdentifierFromConfig(typeof(NewtonSoftJsonSerializer), system);
 
     /// <summary>The numbers of objects that no serializer of this node could read.</summary>
@@ -30,11 +31,7 @@ internal sealed class TopicReader(ExtendedActorSystem system)
     {
         try
         {
-            var content = system.Serialization.Deserialize(ContentOf(message), message.SerializerId, message.Manifest);
-            if (content is IPossiblyHarmful or ISystemMessage)
-                throw new SerializationException($"{content.GetType()} is for Akka.NET itself.");
-
-            return content is null ? null : (content, message.Sender.Length > 0 ? system.Serialization.DeserializeActorRef(message.Sender) : ActorRefs.NoSender);
+            return ContentOf(message) is { } content ? (content, SenderOf(message)) : null;
         }
         catch (Exception unreadable)
         {
@@ -43,13 +40,31 @@ internal sealed class TopicReader(ExtendedActorSystem system)
         }
     }
 
+    /// <summary>Reads an object, and throws whatever its serializer throws.</summary>
+    public object? ContentOf(TopicMessage message)
+    {
+        var content = system.Serialization.Deserialize(BytesOf(message), message.SerializerId, message.Manifest);
+        return content is IPossiblyHarmful or ISystemMessage
+            ? throw new SerializationException($"{content.GetType()} is for Akka.NET itself.")
+            : content;
+    }
+
     /// <summary>The content has an array of its own, unless it comes from somewhere else than the network.</summary>
     private static byte[] ArrayOf(ReadOnlyMemory<byte> content) =>
         MemoryMarshal.TryGetArray(content, out var array) && array is { Offset: 0, Array: { } whole } && whole.Length == array.Count ? whole : content.ToArray();
 
     private static string Shorten(string text) => text.Length <= MaxLogged ? text : $"{text[..MaxLogged]}…";
 
-    private byte[] ContentOf(TopicMessage message)
+    /// <summary>The askers of earlier versions have no inbox, and get their answers as any actor does.</summary>
+    private IActorRef? SenderOf(TopicMessage message)
+    {
+        var sender = message.Sender.Length > 0 ? system.Serialization.DeserializeActorRef(message.Sender) : ActorRefs.NoSender;
+        return sender is IInternalActorRef { IsLocal: false } remote && AnswerInbox.IsAskerPath(remote.Path)
+            ? new RemoteAsker(system, _answerWriter.Value, remote, message.Topic)
+            : sender;
+    }
+
+    private byte[] BytesOf(TopicMessage message)
     {
         if (message.SerializerId != _jsonId)
             return ArrayOf(message.Content);

@@ -12,6 +12,7 @@ namespace HyperToken.Topics;
 internal sealed class TopicWriter(ExtendedActorSystem system)
 {
     private readonly PeerClock _clock = HyperTokenExtension.For(system).Clock;
+    private readonly SerializerChoice _serializers = new(system);
     private ulong _lastId = (ulong)Random.Shared.NextInt64();
 
     /// <summary>Returns the stamp of a message, or a new one if its publisher runs an earlier version.</summary>
@@ -24,10 +25,10 @@ internal sealed class TopicWriter(ExtendedActorSystem system)
         ArgumentNullException.ThrowIfNull(message);
 
         // Actor references get the address at which other nodes reach this one.
-        return Serialization.WithTransport(system, (system.Serialization, topic, message, sender, isSelective, NextStamp()), static state =>
+        return Serialization.WithTransport(system, (_serializers, topic, message, sender, isSelective, NextStamp()), static state =>
         {
-            var (serialization, topic, message, sender, isSelective, stamp) = state;
-            var serializer = serialization.FindSerializerFor(message);
+            var (serializers, topic, message, sender, isSelective, stamp) = state;
+            var serializer = serializers.For(message);
             var content = serializer.GetType() == typeof(NewtonSoftJsonSerializer)
                 ? JsonTypeNames.ToStable(ExactJson.Write(((NewtonSoftJsonSerializer)serializer).Settings, message))
                 : serializer.ToBinary(message);

@@ -10,15 +10,21 @@ internal sealed class Answers<T> : MinimalActorRef
 {
     private const int MaxAnswers = 100_000;
 
+    private readonly AnswerInbox _inbox;
     private readonly List<T> _all = [];
     private readonly TaskCompletionSource<T> _first = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public Answers(IActorRefProvider provider, TimeSpan limit)
+    /// <summary>The last answer of another type.</summary>
+    private object? _other;
+
+    public Answers(ExtendedActorSystem system, TopicReader reader, TimeSpan limit)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(limit, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, TimeSpan.FromHours(1));
-        (Provider, Path) = (provider, provider.TempPath());
-        provider.RegisterTempActor(this, Path);
+        (Provider, Path) = (system.Provider, AnswerInbox.NewAskerPath(system.Provider));
+        _inbox = new AnswerInbox(system, reader, this);
+        Provider.RegisterTempActor(this, Path);
+        Provider.RegisterTempActor(_inbox, _inbox.Path);
         All = CollectAsync(limit);
     }
 
@@ -32,14 +38,15 @@ internal sealed class Answers<T> : MinimalActorRef
     /// <summary>Ends when the time is over.</summary>
     public Task<IReadOnlyList<T>> All { get; }
 
-    /// <summary>The last answer of another type, or null.</summary>
-    public object? Other { get; private set; }
+    /// <summary>What else has come, as sentences for the message of a time-out.</summary>
+    public string Remarks =>
+        (_other is { } other ? $" One has answered {other}." : "") + (_inbox.Loss is { } loss ? $" An answer is lost: {loss}" : "");
 
     protected override void TellInternal(object message, IActorRef sender)
     {
         if (message is not T answer)
         {
-            Other = message;
+            _other = message;
             return;
         }
 
@@ -55,6 +62,7 @@ internal sealed class Answers<T> : MinimalActorRef
     {
         await Task.Delay(limit).ConfigureAwait(false);
         Provider.UnregisterTempActor(Path);
+        Provider.UnregisterTempActor(_inbox.Path);
         lock (_all)
             return [.. _all];
     }

@@ -1,0 +1,80 @@
+using System.Collections;
+using System.Collections.Concurrent;
+using System.Collections.Frozen;
+using System.Collections.Immutable;
+using System.Collections.ObjectModel;
+using Newtonsoft.Json;
+using Newtonsoft.Json.Serialization;
+
+namespace HyperToken.Topics;
+
+/// <summary>Writes collections so that Json.NET reads them back as they were. Only the writer changes, so every node can read them.</summary>
+internal static class JsonCollections
+{
+    private static readonly Type[] Stacks = [typeof(Stack<>), typeof(ConcurrentStack<>), typeof(ImmutableStack<>)];
+
+    /// <summary>Types that no reader can create, and what fits every interface that they can stand behind.</summary>
+    private static readonly Dictionary<Type, Func<Type[], Type>> Substitutes = new()
+    {
+        [typeof(FrozenDictionary<,>)] = arguments => typeof(Dictionary<,>).MakeGenericType(arguments),
+        [typeof(FrozenSet<>)] = arguments => typeof(HashSet<>).MakeGenericType(arguments),
+        [typeof(ReadOnlySet<>)] = arguments => typeof(HashSet<>).MakeGenericType(arguments),
+        [typeof(BottomFirst<,>)] = arguments => arguments[0],
+    };
+
+    /// <summary>Returns the type under whose name a value is written.</summary>
+    public static Type CreatableFor(Type type)
+    {
+        for (var each = type; each is not null; each = each.BaseType)
+        {
+            if (each.IsGenericType && Substitutes.TryGetValue(each.GetGenericTypeDefinition(), out var substitute))
+                return substitute(each.GenericTypeArguments);
+        }
+
+        return IsView(type) && Array.Find(type.GetInterfaces(), each => Is(each, typeof(IEnumerable<>))) is { } sequence
+            ? sequence.GenericTypeArguments[0].MakeArrayType()
+            : type;
+    }
+
+    public static void Adjust(JsonContract contract)
+    {
+        // Json.NET gives every dictionary an $id, and then refuses to read one that it must create with its content.
+        if (contract is JsonDictionaryContract { DefaultCreator: null })
+            contract.IsReference ??= false;
+        if (Array.Exists(Stacks, stack => Is(contract.UnderlyingType, stack)))
+            contract.Converter ??= StackWriter.Instance;
+    }
+
+    private static bool Is(Type type, Type definition) => type.IsGenericType && type.GetGenericTypeDefinition() == definition;
+
+    /// <summary>Whether a type stands behind a collection expression, a query, or the keys or values of a dictionary.</summary>
+    private static bool IsView(Type type) =>
+        (!type.IsVisible && (type.Name.StartsWith('<') || type.Namespace == typeof(Enumerable).Namespace))
+        || (type.IsNested && type.Namespace?.StartsWith("System.Collections.", StringComparison.Ordinal) is true);
+
+    /// <summary>A stack lists its top first, and the reader pushes the items in the order in which they come.</summary>
+    private sealed class StackWriter : JsonConverter
+    {
+        public static readonly StackWriter Instance = new();
+
+        public override bool CanRead => false;
+
+        public override bool CanConvert(Type objectType) => true;
+
+        public override object ReadJson(JsonReader reader, Type objectType, object? existingValue, JsonSerializer serializer) =>
+            throw new NotSupportedException();
+
+        public override void WriteJson(JsonWriter writer, object? value, JsonSerializer serializer)
+        {
+            var stack = value!.GetType();
+            var items = (IList)Activator.CreateInstance(typeof(BottomFirst<,>).MakeGenericType(stack, stack.GenericTypeArguments[0]))!;
+            foreach (var item in ((IEnumerable)value).Cast<object>().Reverse())
+                items.Add(item);
+
+            serializer.Serialize(writer, items);
+        }
+    }
+
+    /// <summary>The items of a stack, which travel under the name of <typeparamref name="TStack"/>.</summary>
+    private sealed class BottomFirst<TStack, TItem> : List<TItem>;
+}

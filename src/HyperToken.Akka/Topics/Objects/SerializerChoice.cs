@@ -1,0 +1,35 @@
+using System.Collections.Concurrent;
+using Akka.Actor;
+using Akka.Serialization;
+
+namespace HyperToken.Topics;
+
+/// <summary>
+/// Finds an object's serializer, whatever was sent before. Akka.NET remembers its choice for each type, and then takes it for a binding: once
+/// a base class has travelled as JSON, a subclass may do so too, although one of its interfaces is bound to another serializer.
+/// </summary>
+internal sealed class SerializerChoice(ExtendedActorSystem system)
+{
+    /// <summary>The bound type that decides for each type. The program's types limit its size.</summary>
+    private readonly ConcurrentDictionary<Type, Type> _bound = new();
+
+    public Serializer For(object message)
+    {
+        var serialization = system.Serialization;
+        var found = serialization.FindSerializerFor(message);
+        return found is NewtonSoftJsonSerializer
+            ? serialization.FindSerializerForType(_bound.GetOrAdd(message.GetType(), BoundTypeOf, system))
+            : found;
+    }
+
+    /// <summary>Returns the most specific of the bound types that a type belongs to, or the type itself.</summary>
+    private static Type BoundTypeOf(Type type, ExtendedActorSystem system)
+    {
+        var bound = system.Settings.Config.GetConfig("akka.actor.serialization-bindings").AsEnumerable()
+            .Select(binding => Type.GetType(binding.Key))
+            .OfType<Type>()
+            .Where(each => each != typeof(object) && each.IsAssignableFrom(type))
+            .ToList();
+        return bound.Find(each => !bound.Exists(other => other != each && each.IsAssignableFrom(other))) ?? type;
+    }
+}

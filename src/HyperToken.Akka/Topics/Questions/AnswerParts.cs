@@ -1,0 +1,92 @@
+using System.Buffers.Binary;
+using System.Text;
+
+namespace HyperToken.Topics;
+
+/// <summary>
+/// Cuts an answer into arrays of bytes that fit into Akka.Remote's frames, and joins them again. Each part starts with the answer's id, its
+/// length, and the part's offset. A length of -1 stands for a text that says why the answer was not sent.
+/// </summary>
+/// <param name="maxBytes">The length of the longest answer.</param>
+internal sealed class AnswerParts(int maxBytes)
+{
+    /// <summary>Akka.Remote allows no frame size below 32,000 bytes, and the paths of both actors need room too.</summary>
+    private const int PartBytes = 24 << 10;
+
+    private const int HeaderBytes = sizeof(long) + (2 * sizeof(int));
+    private const int Refused = -1;
+    private const int MaxReasonLength = 1000;
+    private const int MaxUnfinished = 1024;
+
+    /// <summary>The unfinished answers to one question may take as much memory as so many of the longest.</summary>
+    private const int MaxLongest = 16;
+
+    private readonly Dictionary<long, (byte[] Bytes, int Filled)> _unfinished = [];
+    private long _reserved;
+
+    /// <summary>Whether an answer has begun to arrive, and has not ended.</summary>
+    public bool HasUnfinished => _unfinished.Count > 0;
+
+    public static IEnumerable<byte[]> Split(byte[] answer)
+    {
+        var id = Random.Shared.NextInt64();
+        for (var offset = 0; offset < answer.Length; offset += PartBytes)
+            yield return PartOf(id, answer.Length, offset, answer.AsSpan(offset, Math.Min(PartBytes, answer.Length - offset)));
+    }
+
+    public static byte[] Refusal(string reason) =>
+        PartOf(id: 0, Refused, offset: 0, Encoding.UTF8.GetBytes(reason[..Math.Min(reason.Length, MaxReasonLength)]));
+
+    /// <summary>Returns the answer if this is its last part, otherwise null.</summary>
+    /// <exception cref="InvalidDataException">The answer is lost. The message says why.</exception>
+    public byte[]? Add(ReadOnlySpan<byte> part)
+    {
+        if (part.Length < HeaderBytes)
+            throw new InvalidDataException("A part of it is malformed.");
+
+        var id = BinaryPrimitives.ReadInt64LittleEndian(part);
+        var length = BinaryPrimitives.ReadInt32LittleEndian(part[8..]);
+        var offset = BinaryPrimitives.ReadInt32LittleEndian(part[12..]);
+        var content = part[HeaderBytes..];
+        if (length == Refused)
+            throw new InvalidDataException(Encoding.UTF8.GetString(content[..Math.Min(content.Length, MaxReasonLength)]));
+        if (offset == 0)
+            Begin(id, length);
+
+        // Ignore the rest of an answer that has been reported as lost.
+        if (!_unfinished.Remove(id, out var answer))
+            return null;
+
+        var isNext = offset == answer.Filled && content.Length <= answer.Bytes.Length - offset;
+        if (isNext)
+            content.CopyTo(answer.Bytes.AsSpan(offset));
+        if (isNext && offset + content.Length < answer.Bytes.Length)
+        {
+            _unfinished[id] = (answer.Bytes, offset + content.Length);
+            return null;
+        }
+
+        _reserved -= answer.Bytes.Length;
+        return isNext ? answer.Bytes : throw new InvalidDataException("Akka.Remote has lost a part of it.");
+    }
+
+    private static byte[] PartOf(long id, int length, int offset, ReadOnlySpan<byte> content)
+    {
+        var part = new byte[HeaderBytes + content.Length];
+        BinaryPrimitives.WriteInt64LittleEndian(part, id);
+        BinaryPrimitives.WriteInt32LittleEndian(part.AsSpan(8), length);
+        BinaryPrimitives.WriteInt32LittleEndian(part.AsSpan(12), offset);
+        content.CopyTo(part.AsSpan(HeaderBytes));
+        return part;
+    }
+
+    private void Begin(long id, int length)
+    {
+        if (length < 0 || length > maxBytes)
+            throw new InvalidDataException($"It has {length} bytes, and the asker's hypertoken.broadcast.max-payload allows {maxBytes}.");
+        if (_unfinished.Count >= MaxUnfinished || _reserved + length > (long)MaxLongest * maxBytes)
+            throw new InvalidDataException("Too many long answers arrive at the same time.");
+        if (_unfinished.TryAdd(id, (new byte[length], 0)))
+            _reserved += length;
+    }
+}

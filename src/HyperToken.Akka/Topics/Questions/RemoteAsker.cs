@@ -1,0 +1,49 @@
+using Akka.Actor;
+using Akka.Dispatch.SysMsg;
+
+namespace HyperToken.Topics;
+
+/// <summary>
+/// The sender of a question from another node, as subscribers see it. It writes an answer as topics write their objects, and sends it in
+/// parts, because Akka.Remote drops a message that exceeds its frame size.
+/// </summary>
+internal sealed class RemoteAsker(ExtendedActorSystem system, TopicWriter writer, IInternalActorRef asker, string topic) : MinimalActorRef
+{
+    public override ActorPath Path => asker.Path;
+
+    public override IActorRefProvider Provider => system.Provider;
+
+    public override bool IsLocal => false;
+
+    public override void SendSystemMessage(ISystemMessage message) => asker.SendSystemMessage(message);
+
+    protected override void TellInternal(object message, IActorRef sender)
+    {
+        var inbox = system.Provider.ResolveActorRef(AnswerInbox.PathBeside(Path));
+        foreach (var part in PartsOf(message))
+            inbox.Tell(part, sender);
+    }
+
+    private IEnumerable<byte[]> PartsOf(object answer)
+    {
+        var extension = HyperTokenExtension.For(system);
+        var maxBytes = extension.Settings.Peer.Broadcast.MaxPayloadBytes;
+        string reason;
+        try
+        {
+            var payload = writer.Write(topic, answer, sender: null, isSelective: false);
+            if (payload.Length <= maxBytes)
+                return AnswerParts.Split(payload);
+
+            reason = $"It has {payload.Length} bytes, and the answering node's hypertoken.broadcast.max-payload allows {maxBytes}.";
+        }
+        catch (Exception unwritable)
+        {
+            // Tell never throws, whatever an application's serializer does.
+            reason = $"A {answer?.GetType()} cannot be written: {unwritable.Message}";
+        }
+
+        extension.Limits.WarnOf(nameof(RemoteAsker), $"An answer to a question of topic '{topic}' is not sent: {reason}");
+        return [AnswerParts.Refusal(reason)];
+    }
+}
