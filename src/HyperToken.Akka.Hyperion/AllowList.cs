@@ -52,6 +52,9 @@ internal sealed class AllowList : ITypeFilter
         }
     }
 
+    /// <summary>The base classes and interfaces of a type.</summary>
+    public static IEnumerable<Type> ParentsOf(Type type) => BasesOf(type).Concat(type.GetInterfaces());
+
     public static SerializationException Refusal(string type) =>
         new($"{type} is not on Hyperion's allow-list. Name types of your own with WithHyperion, or in {HyperionSettings.TypesPath}.");
 
@@ -118,6 +121,6 @@ internal sealed class AllowList : ITypeFilter
         type.IsSealed ? [] : _assemblies.Append(type.Assembly).SelectMany(assembly => SubtypesIn(assembly)[type]);
 
     private ILookup<Type, Type> SubtypesIn(Assembly assembly) => _subtypes.GetValueOrDefault(assembly) ?? (_subtypes[assembly] = DataTypesOf(assembly)
-        .SelectMany(type => BasesOf(type).Concat(type.GetInterfaces()), (type, parent) => (Type: type, Parent: DefinitionOf(parent)))
+        .SelectMany(ParentsOf, (type, parent) => (Type: type, Parent: DefinitionOf(parent)))
         .ToLookup(pair => pair.Parent, pair => pair.Type));
 }

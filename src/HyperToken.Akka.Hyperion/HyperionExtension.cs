@@ -12,7 +12,8 @@ internal sealed class HyperionExtension : ExtensionIdProvider<HyperionExtension>
     public override HyperionExtension CreateExtension(ExtendedActorSystem system)
     {
         var settings = HyperionSettings.Read(system.Settings.Config);
-        var bindings = (settings.Write ? Unbound(system, settings.Types) : []).Select(type => $"\"{type.TypeQualifiedName()}\" = {Alias}");
+        var bindings = (settings.Write ? Unbound(system, WithSubtypes(settings.Types)) : [])
+            .Select(type => $"\"{type.TypeQualifiedName()}\" = {Alias}");
 
         // Akka.NET rebuilds its serializers from the settings whenever a module adds some, and would forget a call of AddSerializer.
         system.Settings.InjectTopLevelFallback($$"""
@@ -26,12 +27,24 @@ internal sealed class HyperionExtension : ExtensionIdProvider<HyperionExtension>
         return this;
     }
 
+    /// <summary>
+    /// Akka.NET takes the serializer that it has found for a base class as a binding for all subclasses, so each of those needs a binding of
+    /// its own. For the same reason, subtypes come first.
+    /// </summary>
+    private static IEnumerable<Type> WithSubtypes(IReadOnlyList<Type> types)
+    {
+        var named = types.ToHashSet();
+        return new AllowList(types).Types.Where(type => AllowList.IsData(type) && AllowList.ParentsOf(type).Any(named.Contains))
+            .Union(types)
+            .OrderByDescending(type => AllowList.ParentsOf(type).Count());
+    }
+
     /// <summary>Leaves out the types that the application has bound to another serializer.</summary>
     private static IEnumerable<Type> Unbound(ExtendedActorSystem system, IEnumerable<Type> types)
     {
         var serialization = system.Serialization;
         var standard = serialization.FindSerializerForType(typeof(object));
-        foreach (var type in types.Distinct().Where(type => !type.ContainsGenericParameters))
+        foreach (var type in types.Where(type => !type.ContainsGenericParameters))
         {
             var serializer = serialization.FindSerializerForType(type);
             if (serializer == standard)

@@ -15,7 +15,9 @@ internal sealed class NamedFieldsSerializer(Type type) : ObjectSerializer(type)
 {
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
-    private readonly (byte[] Name, FieldInfo Field)[] _fields = [.. Named(FieldsOf(type))];
+    /// <summary>A field that holds its <c>Unset</c> value travels as null, which leaves the reader's field at its default.</summary>
+    private readonly (byte[] Name, FieldInfo Field, object? Unset)[] _fields =
+        [.. Named(FieldsOf(type)).Select(each => (each.Name, each.Field, ImmutableArrayWriter.DefaultOf(each.Field.FieldType)))];
 
     /// <summary>The fields that travel, those of base classes first.</summary>
     public static IEnumerable<FieldInfo> FieldsOf(Type? type) => type is null ? [] : FieldsOf(type.BaseType).Concat(
@@ -25,10 +27,11 @@ internal sealed class NamedFieldsSerializer(Type type) : ObjectSerializer(type)
     {
         var message = (MessageStream)stream;
         message.Enter(Type);
-        foreach (var (name, field) in _fields)
+        foreach (var (name, field, unset) in _fields)
         {
+            var content = field.GetValue(value);
             message.WriteName(name);
-            message.WriteValue(field.GetValue(value));
+            message.WriteValue(unset?.Equals(content) is true ? null : content);
         }
 
         message.WriteName([]);
@@ -59,7 +62,7 @@ internal sealed class NamedFieldsSerializer(Type type) : ObjectSerializer(type)
     }
 
     /// <summary>A class and its base class may have fields of the same name, so repetitions get a number.</summary>
-    private static IEnumerable<(byte[], FieldInfo)> Named(IEnumerable<FieldInfo> fields) => fields
+    private static IEnumerable<(byte[] Name, FieldInfo Field)> Named(IEnumerable<FieldInfo> fields) => fields
         .GroupBy(NameOf)
         .SelectMany(same => same.Select((field, index) => (Encoding.UTF8.GetBytes(index == 0 ? same.Key : $"{same.Key}.{index}"), field)));
 
@@ -68,7 +71,7 @@ internal sealed class NamedFieldsSerializer(Type type) : ObjectSerializer(type)
 
     private FieldInfo? Find(ReadOnlySpan<byte> wanted)
     {
-        foreach (var (name, field) in _fields)
+        foreach (var (name, field, _) in _fields)
         {
             if (wanted.SequenceEqual(name))
                 return field;

@@ -18,7 +18,8 @@ internal sealed class WriterFactory(AllowList allowed, StableNames names, ActorS
     private static readonly Type RuntimeType = typeof(Type).GetType();
 
     public override bool CanSerialize(Serializer serializer, Type type) =>
-        !StandardTypes.IsCollection(type) || allowed.RefusedPartOf(type) is not null || StableNameWriter.NameOf(type, names) is not null;
+        !StandardTypes.IsCollection(type) || ImmutableArrayWriter.Writes(type)
+        || allowed.RefusedPartOf(type) is not null || StableNameWriter.NameOf(type, names) is not null;
 
     public override bool CanDeserialize(Serializer serializer, Type type) => false;
 
@@ -53,9 +54,12 @@ internal sealed class WriterFactory(AllowList allowed, StableNames names, ActorS
         if (allowed.RefusedPartOf(type) is { } refused)
             return Refusing(refused);
 
-        var writer = StandardTypes.IsCollection(type)
-            ? StableNameWriter.CollectionWriter(type, serializer)
+        var writer = StandardTypes.IsCollection(type) ? StableNameWriter.CollectionWriter(type, serializer)
+            : StandardLayout.Of(type) is { } layout ? new StandardLayoutSerializer(type, layout)
             : new NamedFieldsSerializer(type);
+        if (ImmutableArrayWriter.Writes(type))
+            writer = new ImmutableArrayWriter(type, writer);
+
         return StableNameWriter.NameOf(type, names) is { } name ? new StableNameWriter(type, name, writer) : writer;
     }
 

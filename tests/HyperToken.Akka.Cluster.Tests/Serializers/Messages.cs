@@ -27,6 +27,15 @@ internal sealed record Price2(string? Currency, Trend Trend, Line? Earlier, stri
 /// <summary>A version of <see cref="Price1"/> that has changed the type of a field.</summary>
 internal sealed record Price3(int Share) : IShopEvent;
 
+/// <summary>A base class without the marker.</summary>
+internal record Parcel(int Grams);
+
+internal sealed record Express(int Grams) : Parcel(Grams), IShopEvent;
+
+internal sealed record Insured(int Grams) : Parcel(Grams), IShopEvent;
+
+internal sealed record Crate<T>(int Grams) : Parcel(Grams), IShopEvent;
+
 internal enum Trend
 {
     Steady,

@@ -1,0 +1,114 @@
+using System.Collections;
+using System.Collections.ObjectModel;
+using System.Numerics;
+using System.Reflection;
+
+namespace HyperToken.Serializers;
+
+/// <summary>
+/// The fields under which a type of .NET travels. They have the names and types of its private fields in .NET 10, because stored messages
+/// and earlier versions have those. The values go through its public members, so the format outlasts a change inside .NET.
+/// </summary>
+/// <param name="Names">The names of the fields.</param>
+/// <param name="Split">Returns the values of an object's fields.</param>
+/// <param name="Join">Makes an object of such values.</param>
+internal sealed record StandardLayout(string[] Names, Func<object, object?[]> Split, Func<object?[], object> Join)
+{
+    private static readonly Dictionary<Type, StandardLayout> Plain = new()
+    {
+        [typeof(TimeSpan)] = Of<TimeSpan>(["_ticks"], time => [time.Ticks], fields => new((long)fields[0]!)),
+        [typeof(TimeOnly)] = Of<TimeOnly>(["_ticks"], time => [(ulong)time.Ticks], fields => new((long)(ulong)fields[0]!)),
+        [typeof(DateOnly)] = Of<DateOnly>(
+            ["_dayNumber"], date => [(uint)date.DayNumber], fields => DateOnly.FromDayNumber((int)(uint)fields[0]!)),
+        [typeof(Half)] = Of<Half>(
+            ["_value"], number => [BitConverter.HalfToUInt16Bits(number)], fields => BitConverter.UInt16BitsToHalf((ushort)fields[0]!)),
+        [typeof(Int128)] = Of<Int128>(
+            ["_lower", "_upper"], number => [(ulong)number, (ulong)(number >> 64)], fields => new((ulong)fields[1]!, (ulong)fields[0]!)),
+        [typeof(UInt128)] = Of<UInt128>(
+            ["_lower", "_upper"], number => [(ulong)number, (ulong)(number >> 64)], fields => new((ulong)fields[1]!, (ulong)fields[0]!)),
+        [typeof(BigInteger)] = Of<BigInteger>(["_sign", "_bits"], SplitNumber, fields => JoinNumber((int)fields[0]!, (uint[]?)fields[1])),
+        [typeof(DictionaryEntry)] = Of<DictionaryEntry>(
+            ["_key", "_value"], entry => [entry.Key, entry.Value], fields => new(fields[0]!, fields[1])),
+        [typeof(Version)] = Of<Version>(
+            ["_Major", "_Minor", "_Build", "_Revision"],
+            version => [version.Major, version.Minor, version.Build, version.Revision],
+            fields => Version.Parse(string.Join('.', fields.Cast<int>().TakeWhile(number => number >= 0)))),
+    };
+
+    private static readonly Dictionary<Type, string> Generic = new()
+    {
+        [typeof(KeyValuePair<,>)] = nameof(OfPair),
+        [typeof(Stack<>)] = nameof(OfStack),
+        [typeof(Collection<>)] = nameof(OfCollection),
+        [typeof(ReadOnlyCollection<>)] = nameof(OfReadOnlyCollection),
+    };
+
+    /// <summary>Returns null for other types. The fields of enums and value tuples are public, so those need no layout.</summary>
+    public static StandardLayout? Of(Type type)
+    {
+        if (!type.IsGenericType)
+            return Plain.GetValueOrDefault(type);
+        if (type.FullName!.StartsWith("System.Tuple`", StringComparison.Ordinal))
+            return OfTuple(type);
+
+        return Generic.TryGetValue(type.GetGenericTypeDefinition(), out var name)
+            ? (StandardLayout?)typeof(StandardLayout).GetMethod(name, BindingFlags.Static | BindingFlags.NonPublic)!
+                .MakeGenericMethod(type.GenericTypeArguments).Invoke(null, null)
+            : null;
+    }
+
+    private static StandardLayout Of<T>(string[] names, Func<T, object?[]> split, Func<object?[], T> join)
+        where T : notnull => new(names, value => split((T)value), fields => join(fields));
+
+    private static T OrDefault<T>(object? value) => value is null ? default! : (T)value;
+
+    private static StandardLayout OfPair<TKey, TValue>() => Of<KeyValuePair<TKey, TValue>>(
+        ["key", "value"], pair => [pair.Key, pair.Value], fields => new(OrDefault<TKey>(fields[0]), OrDefault<TValue>(fields[1])));
+
+    /// <summary>Earlier versions wrote the whole array, with what had been popped.</summary>
+    private static StandardLayout OfStack<T>() => Of<Stack<T>>(
+        ["_array", "_size", "_version"],
+        stack => [stack.Reverse().ToArray(), stack.Count, 0],
+        fields => new(((T[])fields[0]!)[..(int)fields[1]!]));
+
+    private static StandardLayout OfCollection<T>() => Of<Collection<T>>(
+        ["items"], items => [((IList<T>)items).IsReadOnly ? items.ToArray() : items.ToList()], fields => new((IList<T>)fields[0]!));
+
+    private static StandardLayout OfReadOnlyCollection<T>() =>
+        Of<ReadOnlyCollection<T>>(["list"], items => [items.ToArray()], fields => new((IList<T>)fields[0]!));
+
+    private static StandardLayout OfTuple(Type type)
+    {
+        var items = type.GenericTypeArguments.Select((_, index) => type.GetProperty(index < 7 ? $"Item{index + 1}" : "Rest")!).ToArray();
+        return new(
+            [.. items.Select(item => $"m_{item.Name}")],
+            tuple => [.. items.Select(item => item.GetValue(tuple))],
+            type.GetConstructor(type.GenericTypeArguments)!.Invoke);
+    }
+
+    /// <summary>A small number stands in the first field. Otherwise that has the sign, and the second the magnitude, lowest word first.</summary>
+    private static object?[] SplitNumber(BigInteger number)
+    {
+        if (number > int.MinValue && number <= int.MaxValue)
+            return [(int)number, null];
+
+        var bytes = BigInteger.Abs(number).ToByteArray(isUnsigned: true);
+        var words = new uint[(bytes.Length + 3) / 4];
+        for (var i = 0; i < bytes.Length; i++)
+            words[i / 4] |= (uint)bytes[i] << (8 * (i % 4));
+
+        return [number.Sign, words];
+    }
+
+    private static BigInteger JoinNumber(int sign, uint[]? words)
+    {
+        if (words is null)
+            return sign;
+
+        var bytes = new byte[4 * words.Length];
+        for (var i = 0; i < bytes.Length; i++)
+            bytes[i] = (byte)(words[i / 4] >> (8 * (i % 4)));
+
+        return sign * new BigInteger(bytes, isUnsigned: true);
+    }
+}
