@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
+using Akka.Configuration;
 using Akka.Event;
 
 namespace HyperToken.Clustering.Links;
@@ -16,7 +17,8 @@ internal sealed class DirectListener(Socket socket, ILoggingAdapter log) : IDisp
     /// <exception cref="SocketException">The port is in use, or the interface cannot be found.</exception>
     public static async Task<DirectListener> OpenAsync(ActorSystem system, int port, ILoggingAdapter log)
     {
-        var address = await InterfaceOfAsync(system).ConfigureAwait(false);
+        var address = await InterfaceOfAsync(system.Settings.Config, ((ExtendedActorSystem)system).Provider.DefaultAddress)
+            .ConfigureAwait(false);
         var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
@@ -77,16 +79,31 @@ internal sealed class DirectListener(Socket socket, ILoggingAdapter log) : IDisp
 
     public void Dispose() => socket.Dispose();
 
-    /// <summary>Akka.Remote listens at its hostname, which is every interface if it is empty. Of a name's addresses it takes the first that is not link-local.</summary>
-    private static async Task<IPAddress> InterfaceOfAsync(ActorSystem system)
+    /// <summary>
+    /// DotNetty listens at its hostname, which is every interface if it is empty. Where another transport listens is not known, so the port
+    /// opens only at the host of the node's address.
+    /// </summary>
+    /// <exception cref="SocketException">The interface cannot be found.</exception>
+    public static async Task<IPAddress> InterfaceOfAsync(Config config, Address self)
     {
-        var remote = system.Settings.Config.GetConfig("akka.remote.dot-netty.tcp");
-        if (remote.GetString("hostname") is not { Length: > 0 } host)
-            return IPAddress.Any;
+        if (DotNettySettings.Of(config, self) is { } remote)
+        {
+            var family = remote.GetBoolean("dns-use-ipv6") ? AddressFamily.InterNetworkV6 : AddressFamily.InterNetwork;
+            return remote.GetString("hostname") is { Length: > 0 } host ? await FindAsync(host, family).ConfigureAwait(false) : IPAddress.Any;
+        }
+
+        var own = self.Host is { Length: > 0 } ? await FindAsync(self.Host, AddressFamily.Unspecified).ConfigureAwait(false) : IPAddress.Any;
+        return own.Equals(IPAddress.Any) || own.Equals(IPAddress.IPv6Any)
+            ? throw new SocketException((int)SocketError.AddressNotAvailable, $"The node's address {self} names no single interface.")
+            : own;
+    }
+
+    /// <summary>Of a name's addresses, Akka.Remote takes the first that is not link-local.</summary>
+    private static async Task<IPAddress> FindAsync(string host, AddressFamily family)
+    {
         if (IPAddress.TryParse(host, out var address))
             return address;
 
-        var family = remote.GetBoolean("dns-use-ipv6") ? AddressFamily.InterNetworkV6 : AddressFamily.InterNetwork;
         var addresses = await Dns.GetHostAddressesAsync(host, family).ConfigureAwait(false);
         return addresses.OrderBy(each => each.IsIPv6LinkLocal || each.GetAddressBytes() is [169, 254, _, _]).FirstOrDefault()
             ?? throw new SocketException((int)SocketError.HostNotFound);

@@ -19,7 +19,7 @@ internal sealed record SegmentLimits(int SegmentBytes, int UnderWayBytes)
     /// </summary>
     public int ReportAfterBytes => (UnderWayBytes / 2) - SegmentBytes;
 
-    /// <summary>Whether a node's Akka.Remote takes wide segments with their headers. By default it does.</summary>
+    /// <summary>Whether a node's Akka.Remote takes wide segments with their headers. By default it does; of other transports nothing is known.</summary>
     public static bool MayBeWide(ActorSystem system) =>
-        system.Settings.Config.GetByteSize("akka.remote.dot-netty.tcp.maximum-frame-size", 0) >= Wide.SegmentBytes + (8 << 10);
+        DotNettySettings.Of(system)?.GetByteSize("maximum-frame-size", 0) >= Wide.SegmentBytes + (8 << 10);
 }

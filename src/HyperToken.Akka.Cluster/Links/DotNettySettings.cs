@@ -1,0 +1,21 @@
+using Akka.Actor;
+using Akka.Configuration;
+
+namespace HyperToken.Clustering.Links;
+
+/// <summary>Finds the settings of Akka.Remote's TCP transport. Its defaults are always there, but say nothing about another transport.</summary>
+internal static class DotNettySettings
+{
+    /// <summary>Returns the section of the transport that gives a node its address, or null if that transport is not DotNetty's.</summary>
+    public static Config? Of(ActorSystem system) => Of(system.Settings.Config, ((ExtendedActorSystem)system).Provider.DefaultAddress);
+
+    /// <inheritdoc cref="Of(ActorSystem)"/>
+    /// <remarks>A replacement of Akka.Remote's whole stack ignores <c>enabled-transports</c>, and shows only in the address.</remarks>
+    public static Config? Of(Config config, Address self) =>
+        self.Protocol.EndsWith(".tcp", StringComparison.Ordinal)
+        && config.GetStringList("akka.remote.enabled-transports", []) is [var first, ..]
+        && config.GetConfig(first) is { } section
+        && section.GetString("transport-class", "").StartsWith("Akka.Remote.Transport.DotNetty.", StringComparison.Ordinal)
+            ? section
+            : null;
+}
