@@ -129,6 +129,12 @@ public sealed class HyperTokenExtension : IExtension
         {
             Authentication = keys is null ? null : new PeerAuthentication(keys, settings),
         };
+        if (memory.Authentication?.Tls.Certificate is { } certificate)
+        {
+            certificate.Warn = problem => Limits.WarnOf(nameof(certificate), problem);
+            memory.Stopped.Register(certificate.Dispose);
+        }
+
         var seed = options.RandomSeed ?? BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8));
         var blueprint = new PeerBlueprint(contact, keys, Diallers(options, memory.Authentication, settings.Link), settings, seed, options.Observer, Network, Clock, Materializer, memory)
         {

@@ -1,3 +1,6 @@
+using System.Runtime.Versioning;
+using HyperToken.Tests.Shared;
+
 namespace HyperToken.Tests;
 
 public sealed class KeyFileTests : IDisposable
@@ -29,6 +32,29 @@ public sealed class KeyFileTests : IDisposable
         File.SetUnixFileMode(KeyPath, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead);
         var refused = Assert.Throws<KeyFileException>(() => KeyFile.LoadOrCreate(KeyPath));
         Assert.Contains($"chmod 600 {KeyPath}", refused.Message);
+        Assert.True(File.GetUnixFileMode(KeyPath).HasFlag(UnixFileMode.GroupRead));
+    }
+
+    /// <summary>WSL's drives and Azure Files show one mode for all files, whatever chmod is told.</summary>
+    [UnixTheory]
+    [InlineData("777")]
+    [InlineData("755")]
+    [InlineData("644")]
+    [UnsupportedOSPlatform("windows")]
+    public void A_key_on_a_mount_without_modes_should_be_read_with_a_warning(string shown)
+    {
+        KeyFile.LoadOrCreate(KeyPath).Dispose();
+        var warnings = new List<string>();
+        new KeyFileMode(_ => (UnixFileMode)Convert.ToInt32(shown, 8)).Check(KeyPath, warnings.Add);
+        Assert.Contains("on a mount without file modes", Assert.Single(warnings));
+    }
+
+    [LinuxFact]
+    [UnsupportedOSPlatform("windows")]
+    public void A_mode_that_cannot_be_changed_should_not_excuse_a_key_that_others_may_write()
+    {
+        var modes = new KeyFileMode(_ => KeyFileMode.OwnerOnly | UnixFileMode.OtherWrite);
+        Assert.Throws<KeyFileException>(() => modes.Check("/proc/self/status", warn: null));
     }
 
     [Fact]

@@ -1,4 +1,3 @@
-using System.Runtime.Versioning;
 using System.Security.Cryptography;
 using HyperToken.Overlay.Identity;
 
@@ -12,9 +11,6 @@ public static class KeyFile
 {
     private const string Label = "PRIVATE KEY";
     private const int MaxBytes = 4096;
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-    private const UnixFileMode OthersRead = UnixFileMode.GroupRead | UnixFileMode.OtherRead;
-    private const UnixFileMode Others = OthersRead | UnixFileMode.GroupWrite | UnixFileMode.GroupExecute | UnixFileMode.OtherWrite | UnixFileMode.OtherExecute;
 
     /// <summary>Reads the key from the file. If there is no file, makes a new key and saves it with mode 0600.</summary>
     /// <param name="path">The file.</param>
@@ -23,7 +19,7 @@ public static class KeyFile
 
     /// <inheritdoc cref="LoadOrCreate(string)"/>
     /// <param name="path">The file.</param>
-    /// <param name="warn">Is called if other users may read the file and this one cannot prevent it, as with a mounted secret of Kubernetes or Docker.</param>
+    /// <param name="warn">Is called if other users may read the file and this one cannot prevent it, as with a mounted secret, or a mount without modes.</param>
     public static KeyPair LoadOrCreate(string path, Action<string>? warn)
     {
         ArgumentException.ThrowIfNullOrEmpty(path);
@@ -40,7 +36,7 @@ public static class KeyFile
     private static KeyPair Load(string path, Action<string>? warn)
     {
         if (!OperatingSystem.IsWindows())
-            CheckMode(path, warn);
+            new KeyFileMode(File.GetUnixFileMode).Check(path, warn);
         if (new FileInfo(path).Length > MaxBytes)
             throw new KeyFileException(NoKey(path));
 
@@ -59,33 +55,6 @@ public static class KeyFile
         }
     }
 
-    [UnsupportedOSPlatform("windows")]
-    private static void CheckMode(string path, Action<string>? warn)
-    {
-        var mode = File.GetUnixFileMode(path);
-        if ((mode & Others) == 0)
-            return;
-        if ((mode & Others & ~OthersRead) != 0 || CanProtect(path, mode))
-            throw new KeyFileException($"The key file {path} can be used by others than its owner; 'chmod 600 {path}' mends that.");
-
-        warn?.Invoke($"other users of this machine can read the key file {path}, and pose as this peer. Its mode cannot be changed from here.");
-    }
-
-    /// <summary>Whether this user could change the mode of a file: setting the one it has shows that.</summary>
-    [UnsupportedOSPlatform("windows")]
-    private static bool CanProtect(string path, UnixFileMode mode)
-    {
-        try
-        {
-            File.SetUnixFileMode(path, mode);
-            return true;
-        }
-        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
-        {
-            return false;
-        }
-    }
-
     private static KeyPair Create(string path)
     {
         if (Directory.Exists(path))
@@ -100,7 +69,7 @@ public static class KeyFile
             var draft = $"{path}.{Guid.NewGuid():N}";
             var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
             if (!OperatingSystem.IsWindows())
-                options.UnixCreateMode = OwnerOnly;
+                options.UnixCreateMode = KeyFileMode.OwnerOnly;
 
             using (var writer = new StreamWriter(draft, options))
             {

@@ -50,7 +50,7 @@ public sealed class KeyPair : IDisposable
         var key = ECDsa.Create();
         try
         {
-            key.ImportPkcs8PrivateKey(privateKey, out var read);
+            var read = KeyImport.Private(key, privateKey);
             var pair = new KeyPair(key);
             if (read != privateKey.Length || !IsPublicKey(pair._publicKey))
                 throw new CryptographicException("A peer's key must be a single PKCS #8 private key on the curve P-256, without further data.");
@@ -79,15 +79,7 @@ public sealed class KeyPair : IDisposable
             return false;
 
         using var key = ECDsa.Create();
-        try
-        {
-            key.ImportSubjectPublicKeyInfo(publicKey, out _);
-            return key.VerifyData(data, signature, HashAlgorithmName.SHA256);
-        }
-        catch (CryptographicException)
-        {
-            return false;
-        }
+        return KeyImport.TryPublic(key, publicKey) && KeyImport.Verifies(key, data, signature);
     }
 
     /// <summary>Signs data. The signature has 64 bytes, r followed by s (IEEE P1363), as in WebCrypto.</summary>

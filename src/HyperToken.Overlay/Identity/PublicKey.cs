@@ -33,19 +33,14 @@ internal sealed class PublicKey
 
         byte[] bytes = [.. KeyPair.PublicKeyStart, .. point];
         var key = ECDsa.Create();
-        try
-        {
-            key.ImportSubjectPublicKeyInfo(bytes, out _);
+        if (KeyImport.TryPublic(key, bytes))
             return new PublicKey(key, bytes);
-        }
-        catch (CryptographicException)
-        {
-            key.Dispose();
-            return null;
-        }
+
+        key.Dispose();
+        return null;
     }
 
     /// <summary>Whether a signature over data was made with the private key that belongs to this one.</summary>
     public bool Verify(ReadOnlySpan<byte> data, ReadOnlySpan<byte> signature) =>
-        signature.Length == KeyPair.SignatureBytes && _key.VerifyData(data, signature, HashAlgorithmName.SHA256);
+        signature.Length == KeyPair.SignatureBytes && KeyImport.Verifies(_key, data, signature);
 }

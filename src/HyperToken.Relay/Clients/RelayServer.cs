@@ -83,6 +83,7 @@ public sealed class RelayServer : IAsyncDisposable
             await relay.DisposeAsync().ConfigureAwait(false);
 
         await _server.DisposeAsync().ConfigureAwait(false);
+        _certificate?.Dispose();
     }
 
     /// <inheritdoc cref="ClientRelay.Reload"/>

@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using HyperToken.Inspection;
 using HyperToken.Links.Tls;
+using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Relay;
 
@@ -11,7 +12,7 @@ namespace HyperToken.Relay;
 /// Reads a server's certificate, and reads it again when the files have changed: certificates are renewed every few weeks, and a restart would cut off
 /// every client. It looks when somebody connects, once a second at most. While the files do not fit together, the last good certificate is served.
 /// </summary>
-internal sealed class CertificateFiles
+internal sealed class CertificateFiles : IDisposable
 {
     private const long LookEvery = 1000;
     private static readonly TimeSpan RemindEvery = TimeSpan.FromHours(1);
@@ -22,6 +23,8 @@ internal sealed class CertificateFiles
     private Action<string>? _warn;
     private DateTimeOffset _remindAt;
     private long _lookAt;
+    private X509Certificate2? _replaced;
+    private CertificateDates? _lastDates;
     private volatile SslServerAuthenticationOptions _options;
 
     /// <exception cref="IOException">A file cannot be read.</exception>
@@ -60,10 +63,11 @@ internal sealed class CertificateFiles
     }
 
     /// <summary>Describes the certificate that the next connection gets.</summary>
+    /// <remarks>The peer may outlive its server, and then gets the last dates.</remarks>
     public CertificateDates Dates()
     {
-        var certificate = Current.ServerCertificateContext!.TargetCertificate;
-        return new CertificateDates(_files.Path, certificate.NotBefore.ToUniversalTime(), certificate.NotAfter.ToUniversalTime());
+        lock (_lock)
+            return _lastDates ?? DatesOf(Current.ServerCertificateContext!.TargetCertificate);
     }
 
     /// <summary>Warns, now and later, of whatever makes others refuse the certificate, and of renewed files that cannot be used.</summary>
@@ -83,6 +87,20 @@ internal sealed class CertificateFiles
             WarnOfDates();
         }
     }
+
+    /// <summary>Windows and macOS keep a certificate's key on disk until now.</summary>
+    public void Dispose()
+    {
+        lock (_lock)
+        {
+            (_lookAt, _lastDates) = (long.MaxValue, _lastDates ?? DatesOf(Certificate));
+            _replaced?.Dispose();
+            Certificate.Dispose();
+        }
+    }
+
+    private CertificateDates DatesOf(X509Certificate2 certificate) =>
+        new(_files.Path, certificate.NotBefore.ToUniversalTime(), certificate.NotAfter.ToUniversalTime());
 
     private void WarnOfDates()
     {
@@ -104,10 +122,14 @@ internal sealed class CertificateFiles
                 return;
 
             _read = now;
-            _options = Load();
+            var renewed = Load();
+
+            // Handshakes may still use the certificate that is replaced now, but hardly the one before.
+            _replaced?.Dispose();
+            (_replaced, _options) = (Certificate, renewed);
             _remindAt = default;
         }
-        catch (Exception unusable) when (unusable is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
+        catch (Exception unusable) when (unusable is IOException or UnauthorizedAccessException or ArgumentException || KeyImport.IsRefusal(unusable))
         {
             if (_warned != unusable.Message)
                 _warn?.Invoke($"The renewed certificate {_files.Path} cannot be used, so the last one is still served: {unusable.Message}");
@@ -138,7 +160,7 @@ internal sealed class CertificateFiles
 
     private (X509Certificate2 Certificate, X509Certificate2Collection Others) LoadPfx()
     {
-        var all = X509CertificateLoader.LoadPkcs12CollectionFromFile(_files.Path, password: null);
+        var all = PeerCertificate.InAnyKeyStore(store => X509CertificateLoader.LoadPkcs12CollectionFromFile(_files.Path, null, store));
         return (all.FirstOrDefault(certificate => certificate.HasPrivateKey) ?? throw new CryptographicException("The file holds no private key."), all);
     }
 

@@ -15,7 +15,7 @@ internal static class PeerCertificate
     {
         using var key = ECDsa.Create();
         var secret = keys.ExportPrivateKey();
-        key.ImportPkcs8PrivateKey(secret, out _);
+        KeyImport.Private(key, secret);
         CryptographicOperations.ZeroMemory(secret);
         var certificate = Loadable(new CertificateRequest("CN=HyperToken peer", key, HashAlgorithmName.SHA256).CreateSelfSigned(DateTimeOffset.UnixEpoch, Never));
 
@@ -34,6 +34,32 @@ internal static class PeerCertificate
             return certificate;
 
         using (certificate)
-            return X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pfx), password: null);
+        {
+            var pfx = certificate.Export(X509ContentType.Pfx);
+            try
+            {
+                return InAnyKeyStore(store => X509CertificateLoader.LoadPkcs12(pfx, password: null, store));
+            }
+            finally
+            {
+                CryptographicOperations.ZeroMemory(pfx);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Loads a PFX into the user's key store, or else into the machine's: under IIS and Azure App Service a user may have no profile. Windows
+    /// keeps the key there until the certificate is disposed. Other systems ignore the choice.
+    /// </summary>
+    public static T InAnyKeyStore<T>(Func<X509KeyStorageFlags, T> load)
+    {
+        try
+        {
+            return load(X509KeyStorageFlags.DefaultKeySet);
+        }
+        catch (CryptographicException)
+        {
+            return load(X509KeyStorageFlags.MachineKeySet);
+        }
     }
 }

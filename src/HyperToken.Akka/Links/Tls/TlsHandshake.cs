@@ -1,6 +1,6 @@
+using System.ComponentModel;
 using System.Net.Security;
 using System.Security.Authentication;
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using HyperToken.Configuration;
 using HyperToken.Links.Channels;
@@ -14,7 +14,8 @@ internal sealed class TlsHandshake(KeyPair keys, LinkSettings settings)
     /// <summary>The name in ALPN by which a port tells peers from browsers.</summary>
     public static readonly SslApplicationProtocol Protocol = new("hypertoken/1");
 
-    private readonly Lazy<SslStreamCertificateContext> _certificate = new(() => PeerCertificate.Create(keys));
+    /// <summary>Dispose it when the peer has stopped.</summary>
+    public OwnCertificate Certificate { get; } = new(() => PeerCertificate.Create(keys));
 
     /// <summary>Opens TLS on a TCP connection, which it owns from now on.</summary>
     /// <exception cref="AuthenticationException">The other side does not speak this TLS, or has closed the connection.</exception>
@@ -54,7 +55,7 @@ internal sealed class TlsHandshake(KeyPair keys, LinkSettings settings)
         catch (Exception failure)
         {
             await stream.DisposeAsync().ConfigureAwait(false);
-            if (failure is IOException or CryptographicException or InvalidOperationException)
+            if (failure is IOException or InvalidOperationException or Win32Exception || KeyImport.IsRefusal(failure))
                 throw new AuthenticationException(failure.Message, failure);
 
             throw;
@@ -67,7 +68,7 @@ internal sealed class TlsHandshake(KeyPair keys, LinkSettings settings)
         TargetHost = "",
         ApplicationProtocols = [Protocol],
         EnabledSslProtocols = settings.TlsVersions,
-        ClientCertificateContext = _certificate.Value,
+        ClientCertificateContext = Certificate.Get(),
         CertificateChainPolicy = Offline(),
         RemoteCertificateValidationCallback = HasCertificate,
         AllowTlsResume = false,
@@ -78,7 +79,7 @@ internal sealed class TlsHandshake(KeyPair keys, LinkSettings settings)
     {
         ApplicationProtocols = [Protocol],
         EnabledSslProtocols = settings.TlsVersions,
-        ServerCertificateContext = _certificate.Value,
+        ServerCertificateContext = Certificate.Get(),
         ClientCertificateRequired = true,
         CertificateChainPolicy = Offline(),
         RemoteCertificateValidationCallback = HasCertificate,

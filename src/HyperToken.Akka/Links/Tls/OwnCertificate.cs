@@ -1,0 +1,48 @@
+using System.ComponentModel;
+using System.Net.Security;
+using System.Security.Authentication;
+using HyperToken.Overlay.Identity;
+
+namespace HyperToken.Links.Tls;
+
+/// <summary>
+/// Holds a peer's certificate from its first use until the peer stops. Windows and macOS keep its key on disk for that long. Any thread may
+/// call it.
+/// </summary>
+internal sealed class OwnCertificate(Func<SslStreamCertificateContext> create) : IDisposable
+{
+    private readonly Lock _lock = new();
+    private SslStreamCertificateContext? _context;
+    private bool _isDisposed;
+
+    /// <summary>Is told why the certificate cannot be made. Otherwise that would look like a fault of each peer that connects.</summary>
+    public Action<string>? Warn { get; set; }
+
+    /// <exception cref="AuthenticationException">The peer has stopped, or the system refuses the key. The next call tries again.</exception>
+    public SslStreamCertificateContext Get()
+    {
+        lock (_lock)
+        {
+            try
+            {
+                return _isDisposed ? throw new AuthenticationException("This peer has stopped.") : _context ??= create();
+            }
+            catch (Exception refused) when (refused is Win32Exception || KeyImport.IsRefusal(refused))
+            {
+                var problem = $"This system refuses the peer's key for TLS: {refused.Message} On Windows, load the user's profile. "
+                    + "With hypertoken.link.encryption = off, links need no certificate.";
+                Warn?.Invoke(problem);
+                throw new AuthenticationException(problem);
+            }
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (_lock)
+        {
+            _isDisposed = true;
+            _context?.TargetCertificate.Dispose();
+        }
+    }
+}

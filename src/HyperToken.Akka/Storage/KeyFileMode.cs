@@ -1,0 +1,76 @@
+using System.Runtime.Versioning;
+
+namespace HyperToken;
+
+/// <summary>Refuses a key file that others can use, unless this user can do nothing about it.</summary>
+/// <param name="modeOf">Returns the mode that the file system shows for a file.</param>
+[UnsupportedOSPlatform("windows")]
+internal sealed class KeyFileMode(Func<string, UnixFileMode> modeOf)
+{
+    public const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+    private const UnixFileMode OthersRead = UnixFileMode.GroupRead | UnixFileMode.OtherRead;
+    private const UnixFileMode Others =
+        OthersRead | UnixFileMode.GroupWrite | UnixFileMode.GroupExecute | UnixFileMode.OtherWrite | UnixFileMode.OtherExecute;
+
+    private enum Chmod
+    {
+        Works,
+        IsIgnored,
+        IsRefused,
+    }
+
+    /// <exception cref="KeyFileException">The file should be protected first.</exception>
+    public void Check(string path, Action<string>? warn)
+    {
+        var mode = modeOf(path);
+        if ((mode & Others) == 0)
+            return;
+
+        var chmod = TryChmod(path, mode);
+        if (chmod == Chmod.IsIgnored || (chmod == Chmod.IsRefused && IsInFolderWithoutModes(path)))
+            warn?.Invoke($"the key file {path} is on a mount without file modes, so other users may read it, and pose as this peer.");
+        else if (chmod == Chmod.IsRefused && (mode & Others & ~OthersRead) == 0)
+            warn?.Invoke($"other users of this machine can read the key file {path}, and pose as this peer. Its mode cannot be changed from here.");
+        else
+            throw new KeyFileException($"The key file {path} can be used by others than its owner; 'chmod 600 {path}' mends that.");
+    }
+
+    /// <summary>Puts the mode back afterwards: the owner has to learn that the key was open to others.</summary>
+    private Chmod TryChmod(string path, UnixFileMode mode)
+    {
+        try
+        {
+            File.SetUnixFileMode(path, mode & ~Others);
+            if ((modeOf(path) & Others) != 0)
+                return Chmod.IsIgnored;
+
+            File.SetUnixFileMode(path, mode);
+            return Chmod.Works;
+        }
+        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
+        {
+            return Chmod.IsRefused;
+        }
+    }
+
+    /// <summary>A share may give all files to one user, and refuse chmod to the rest. A new file then does not get the mode it asks for.</summary>
+    private bool IsInFolderWithoutModes(string path)
+    {
+        var probe = $"{File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path}.{Guid.NewGuid():N}";
+        try
+        {
+            using var file = new FileStream(probe, new FileStreamOptions
+            {
+                Mode = FileMode.CreateNew,
+                Access = FileAccess.Write,
+                UnixCreateMode = OwnerOnly,
+                Options = FileOptions.DeleteOnClose,
+            });
+            return (modeOf(probe) & Others) != 0;
+        }
+        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+}

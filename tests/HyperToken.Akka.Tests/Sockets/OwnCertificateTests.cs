@@ -1,0 +1,42 @@
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using HyperToken.Links.Tls;
+using HyperToken.Overlay.Identity;
+
+namespace HyperToken.Tests.Sockets;
+
+public sealed class OwnCertificateTests : LiveTestKit
+{
+    [Fact]
+    public async Task The_certificate_should_be_disposed_when_its_peer_stops()
+    {
+        using var keys = KeyPair.Generate();
+        var peer = await Sys.HyperToken().StartPeerAsync(new PeerOptions { Keys = keys });
+        var certificate = peer.Authentication.Tls.Certificate.Get().TargetCertificate;
+        Assert.Equal(peer.Id, PeerCertificate.IdOf(certificate));
+
+        await peer.LeaveAsync();
+        await AwaitConditionAsync(() => Task.FromResult(certificate.Handle == 0), Patience);
+        Assert.Throws<AuthenticationException>(peer.Authentication.Tls.Certificate.Get);
+    }
+
+    [Fact]
+    public void A_user_without_a_profile_should_get_the_key_store_of_the_machine() => Assert.Equal(
+        X509KeyStorageFlags.MachineKeySet,
+        PeerCertificate.InAnyKeyStore(store => store == X509KeyStorageFlags.MachineKeySet ? store : throw new CryptographicException()));
+
+    [Fact]
+    public void A_refusal_of_the_system_should_be_reported_and_not_be_final()
+    {
+        using var keys = KeyPair.Generate();
+        var warnings = new List<string>();
+        using var own = new OwnCertificate(() => warnings is [] ? throw new CryptographicException("No store.") : PeerCertificate.Create(keys))
+        {
+            Warn = warnings.Add,
+        };
+        Assert.Throws<AuthenticationException>(own.Get);
+        Assert.Contains("No store.", Assert.Single(warnings));
+        Assert.Equal(keys.Id, PeerCertificate.IdOf(own.Get().TargetCertificate));
+    }
+}
