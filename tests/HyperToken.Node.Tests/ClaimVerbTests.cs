@@ -67,8 +67,8 @@ public sealed class ClaimVerbTests
     [InlineData("find", "coin17")]
     public async Task No_network_should_be_one_line_and_a_failure(params string[] arguments)
     {
-        using var output = new StringWriter();
-        using var error = new StringWriter();
+        using var output = new CapturedText();
+        using var error = new CapturedText();
 
         Assert.Equal(1, await HyperTokenCommandLine.RunAsync([.. arguments, "--join", $"127.0.0.1:{Ports.Free()}", "--json"], output, error));
         Assert.Empty(output.ToString());
@@ -134,8 +134,8 @@ public sealed class ClaimVerbTests
     /// <summary>Runs a verb that prints one JSON object, and returns the values it found.</summary>
     private static async Task<(int ExitCode, string Values)> AskAsync(params string[] arguments)
     {
-        using var output = new StringWriter();
-        using var error = new StringWriter();
+        using var output = new CapturedText();
+        using var error = new CapturedText();
         using var config = new TemporaryFile(LongTimeouts.Sockets);
         var exitCode = await HyperTokenCommandLine.RunAsync([.. arguments, "--config", config.Path, "--json"], output, error);
         Assert.Empty(error.ToString());

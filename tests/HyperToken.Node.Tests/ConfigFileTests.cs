@@ -77,7 +77,7 @@ public sealed class ConfigFileTests
             akka.actor.creation-timeout = null
             hypertoken.dispatcher { throughput = }
             """);
-        using var warnings = new StringWriter();
+        using var warnings = new CapturedText();
         var config = ConfigFile.Read(file.Path, _ => null, warnings).WithFallback(ConfigurationFactory.Default());
 
         Assert.Equal(TimeSpan.FromMinutes(1), config.GetTimeSpan("akka.cluster.gossip-interval"));
@@ -89,7 +89,7 @@ public sealed class ConfigFileTests
     private static Config Read(string hocon, string? size = null)
     {
         using var file = new TemporaryFile(hocon);
-        using var warnings = new StringWriter();
+        using var warnings = new CapturedText();
         var config = ConfigFile.Read(file.Path, name => name == "SIZE" ? size : null, warnings);
         Assert.Empty(warnings.ToString());
         return config;

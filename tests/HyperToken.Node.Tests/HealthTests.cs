@@ -74,7 +74,7 @@ public sealed class HealthTests
 
     private static async Task<(int ExitCode, string Error)> AskAsync(string address)
     {
-        using var error = new StringWriter();
+        using var error = new CapturedText();
         return (await HyperTokenCommandLine.RunAsync(["health", address], TextWriter.Null, error), error.ToString());
     }
 }

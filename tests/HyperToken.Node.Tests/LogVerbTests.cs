@@ -162,6 +162,6 @@ public sealed class LogVerbTests : IDisposable
     {
         var (exitCode, output, error) = await Verb.RunAsync(["log", .. arguments]);
         Assert.Equal((ExitCode.Success, ""), (exitCode, error));
-        return output.Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries);
+        return output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
 }

@@ -18,7 +18,7 @@ public sealed class PeerVerbTests
         Assert.Equal($"ws://{listen}/first", peer.Events[0].GetProperty("address").GetString());
     }
 
-    [Fact]
+    [UnixFact]
     public async Task Peers_of_several_processes_should_hear_each_other_and_leave_when_told()
     {
         using var first = NodeProcess.Start("peer", "--listen", "127.0.0.1:0", "--json");
@@ -99,7 +99,7 @@ public sealed class PeerVerbTests
         await open.ShowsAsync("--secret-file keeps others out");
     }
 
-    [Fact]
+    [UnixFact]
     public async Task Peers_of_an_Akka_cluster_should_find_each_other_by_themselves()
     {
         var (first, second) = ($"127.0.0.1:{Ports.Free()}", $"127.0.0.1:{Ports.Free()}");
@@ -113,7 +113,7 @@ public sealed class PeerVerbTests
         Assert.Equal(0, await other.ExitAsync());
     }
 
-    [Fact]
+    [UnixFact]
     public async Task A_seed_that_comes_later_should_be_joined_then()
     {
         using var early = NodeProcess.Start("peer", "--listen", $"127.0.0.1:{Ports.Free()}", "--json");
@@ -165,7 +165,7 @@ public sealed class PeerVerbTests
         Assert.StartsWith($"hypertoken: --listen {taken} cannot be used: ", Assert.Single(second.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries)));
     }
 
-    [Fact]
+    [UnixFact]
     public async Task A_key_file_should_keep_the_id()
     {
         var path = Path.Combine(Path.GetTempPath(), $"hypertoken-{Guid.NewGuid():N}.key");

@@ -14,7 +14,7 @@ public sealed class RelayVerbTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
-    [Fact]
+    [UnixFact]
     public async Task Clients_of_two_relays_should_hear_each_other_and_be_told_when_their_relay_stops()
     {
         using var first = NodeProcess.Start("relay", "--listen", "127.0.0.1:0", "--json");
@@ -89,7 +89,7 @@ public sealed class RelayVerbTests
         clients.ForEach(client => client.Dispose());
     }
 
-    [Fact]
+    [UnixFact]
     public async Task A_relay_at_its_file_limit_should_refuse_newcomers_and_serve_those_it_has()
     {
         if (!OperatingSystem.IsLinux())
@@ -144,7 +144,7 @@ public sealed class RelayVerbTests
         }
 
         await tried;
-        var status = new StringWriter();
+        var status = new CapturedText();
         await HyperTokenCommandLine.RunAsync(["status", admin], status, status);
         Assert.StartsWith("1 peer, alone. It has ", status.ToString());
     }

@@ -9,7 +9,7 @@ public sealed class ReloadTests
 {
     private const string Old = "the-old-secret-0123456789", New = "the-new-secret-0123456789";
 
-    [Fact]
+    [UnixFact]
     public async Task A_secret_should_change_in_three_steps_and_shut_out_a_linked_peer_that_has_only_the_old_one()
     {
         using var secret = new TemporaryFile(Old);
@@ -58,7 +58,7 @@ public sealed class ReloadTests
         await File.WriteAllTextAsync(config.Path, "akka.loglevel = debug, hypertoken { relay.max-clients = 3, kademlia.k = 8 }");
         Assert.Equal(
             ["reloaded: akka.loglevel, hypertoken.relay.client-token, hypertoken.relay.max-clients", "needs a restart: hypertoken.kademlia.k"],
-            (await relay.AskAsync("reload")).Split(Environment.NewLine));
+            (await relay.AskAsync("reload")).Split('\n'));
         using var withNew = await ConnectAsync(New);
         using var withOld = await ConnectAsync(Old);
         Assert.Contains("503", (await Assert.ThrowsAsync<WebSocketException>(() => ConnectAsync(New))).Message);
@@ -136,7 +136,7 @@ public sealed class ReloadTests
         /// <summary>Returns the output of a verb, and its errors.</summary>
         public async Task<string> AskAsync(string verb, params string[] options)
         {
-            using var said = new StringWriter();
+            using var said = new CapturedText();
             await HyperTokenCommandLine.RunAsync([verb, Admin, .. options], said, said);
             return said.ToString().Trim();
         }

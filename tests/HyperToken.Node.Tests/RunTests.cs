@@ -140,7 +140,7 @@ public sealed class RunTests
     [Fact]
     public async Task A_run_stopped_early_should_still_sum_up()
     {
-        var written = new StringWriter();
+        var written = new CapturedText();
         await using var output = new Up.Output.LineOutput(new EventWriter(written, isJson: true), TextWriter.Null);
         var exitCode = await new Up.UpRun(Run.Settings(50), new Up.Input.LineReader(TextReader.Null, maxBytes: 1), output)
             .RunAsync(new CancellationToken(canceled: true));

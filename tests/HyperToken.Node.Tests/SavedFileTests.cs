@@ -38,7 +38,7 @@ public sealed class SavedFileTests
     public void Settings_in_another_encoding_should_be_read_with_a_warning(string encoding, string said, string? name)
     {
         using var settings = Saved("our.size = 1\nour.age = 2 # für uns\nour.name = Müller", encoding);
-        using var warnings = new StringWriter();
+        using var warnings = new CapturedText();
 
         Assert.Equal(name, ConfigFile.Read(settings.Path, _ => null, warnings).GetString("our.name"));
         Assert.Contains(said, warnings.ToString());

@@ -27,7 +27,7 @@ public sealed class StatusVerbTests
     [Fact]
     public async Task Nobody_there_should_be_one_line_and_a_failure()
     {
-        var error = new StringWriter();
+        var error = new CapturedText();
 
         Assert.Equal(1, await HyperTokenCommandLine.RunAsync(["status", "127.0.0.1:1"], TextWriter.Null, error));
         Assert.StartsWith("hypertoken: nobody answers at http://127.0.0.1:1/", error.ToString());

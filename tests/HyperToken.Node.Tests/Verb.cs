@@ -5,8 +5,8 @@ internal static class Verb
 {
     public static async Task<(int ExitCode, string Output, string Error)> RunAsync(params string[] arguments)
     {
-        using var output = new StringWriter();
-        using var error = new StringWriter();
+        using var output = new CapturedText();
+        using var error = new CapturedText();
         var exitCode = await HyperTokenCommandLine.RunAsync(arguments, output, error);
         return (exitCode, output.ToString(), error.ToString());
     }

@@ -10,6 +10,8 @@ internal sealed class WatchedWriter : TextWriter
     private readonly Lock _lock = new();
     private readonly List<(string Text, TaskCompletionSource Written)> _awaited = [];
 
+    public WatchedWriter() => NewLine = "\n";
+
     public override Encoding Encoding => Encoding.UTF8;
 
     public override void Write(char value) => Write(value.ToString());
@@ -20,7 +22,7 @@ internal sealed class WatchedWriter : TextWriter
     {
         lock (_lock)
         {
-            _written.Append(value);
+            _written.Append(value?.Replace("\r\n", "\n", StringComparison.Ordinal));
             if (_awaited.Count == 0)
                 return;
 

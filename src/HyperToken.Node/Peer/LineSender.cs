@@ -27,7 +27,7 @@ internal sealed class LineSender(HyperTokenPeer peer, EventWriter output)
 
         // The writer of a pipe takes its lines for sent, so read them all. The pipe ends by itself after the stop.
         var pipe = InputPipe.Open(stop);
-        var lines = new LineReader(pipe ?? Console.OpenStandardInput(), peer.Extension.Settings.Peer.Broadcast.MaxPayloadBytes);
+        var lines = new LineReader(pipe ?? StandardStreams.OpenInput(), peer.Extension.Settings.Peer.Broadcast.MaxPayloadBytes);
         var unsent = 0;
         while (await lines.ReadAsync(Report, pipe is null ? stop : CancellationToken.None) is { } line)
         {

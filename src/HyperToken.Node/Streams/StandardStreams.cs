@@ -11,8 +11,8 @@ internal static class StandardStreams
     private static readonly TimeSpan OutputPatience = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ErrorPatience = TimeSpan.FromSeconds(2);
     private static readonly CancellationTokenSource Closed = new();
-    private static readonly OutputStream Output = new(OperatingSystem.IsWindows() ? WriterOf(Console.OpenStandardOutput()) : WriteOutput);
-    private static readonly OutputStream Error = new(OperatingSystem.IsWindows() ? WriterOf(Console.OpenStandardError()) : Descriptor.Error.Write);
+    private static readonly OutputStream Output = new(OperatingSystem.IsWindows() ? WriterOf(WindowsConsole.OpenOutput()) : WriteOutput);
+    private static readonly OutputStream Error = new(OperatingSystem.IsWindows() ? WriterOf(WindowsConsole.OpenError()) : Descriptor.Error.Write);
     private static LineQueue? _outputQueue;
     private static LineQueue? _errorQueue;
 
@@ -22,14 +22,19 @@ internal static class StandardStreams
     /// <summary>Puts these streams behind <see cref="Console"/>. The process calls it first.</summary>
     public static void Open()
     {
-        Console.SetOut(new StreamWriter(Output, Console.Out.Encoding) { AutoFlush = true });
-        Console.SetError(new StreamWriter(Error, Console.Error.Encoding) { AutoFlush = true });
+        var encoding = OperatingSystem.IsWindows() ? WindowsConsole.Utf8 : Console.Out.Encoding;
+        Console.SetOut(new StreamWriter(Output, encoding) { AutoFlush = true });
+        Console.SetError(new StreamWriter(Error, encoding) { AutoFlush = true });
         AppDomain.CurrentDomain.UnhandledException += (_, _) => Finish();
 
         // A quiet peer writes nothing, so it would never find out by writing. A terminal that closes sends SIGHUP instead.
         if (Console.IsOutputRedirected && !OperatingSystem.IsWindows())
             new Thread(WatchOutput) { IsBackground = true, Name = "output watch" }.Start();
     }
+
+    /// <summary>Returns standard input in UTF-8, or as it was saved if it is a file or a pipe.</summary>
+    public static Stream OpenInput() =>
+        OperatingSystem.IsWindows() && !Console.IsInputRedirected ? WindowsConsole.OpenInput() : Console.OpenStandardInput();
 
     /// <summary>Returns standard output in UTF-8, for a verb that waits for its reader.</summary>
     public static TextWriter OpenOutput() => new StreamWriter(Output, new UTF8Encoding(false));

@@ -32,7 +32,7 @@ internal sealed class UpTerminal
             return new LineReader(Open(path), MaxLineBytes);
 
         if (_editor is null)
-            return new LineReader(Console.OpenStandardInput(), MaxLineBytes);
+            return new LineReader(StandardStreams.OpenInput(), MaxLineBytes);
 
         _editor.Start(() => Console.ReadKey(intercept: true));
         return _editor;

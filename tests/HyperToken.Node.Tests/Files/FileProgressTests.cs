@@ -25,12 +25,12 @@ public sealed class FileProgressTests
     private static string[] Report(bool isJson)
     {
         const int length = 995_000;
-        using var text = new StringWriter();
+        using var text = new CapturedText();
         var progress = new FileProgress("film.mp4", new EventWriter(text, isJson));
         for (var bytes = 10_000; bytes <= length; bytes += 10_000)
             progress.Report(new BroadcastProgress(bytes, length));
 
         progress.Report(new BroadcastProgress(length, length));
-        return text.ToString().Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries);
+        return text.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
 }

@@ -182,7 +182,7 @@ public sealed class InspectTests : IAsyncLifetime
     {
         await using var server = await AdminServer.StartAsync(AdminSettings.Parse($"127.0.0.1:{Ports.Free()}"), _peers[0]);
         using var output = new WatchedWriter();
-        using var error = new StringWriter();
+        using var error = new CapturedText();
         var running = HyperTokenCommandLine.RunAsync(["inspect", $"{server.Address}", "links", "--json", "--watch", "1"], output, error);
         await output.ShowsAsync("}\n{");
         await server.DisposeAsync();
@@ -205,8 +205,8 @@ public sealed class InspectTests : IAsyncLifetime
 
     private static async Task<(int ExitCode, string Output, string Error)> RunAsync(params string[] arguments)
     {
-        using var output = new StringWriter();
-        using var error = new StringWriter();
+        using var output = new CapturedText();
+        using var error = new CapturedText();
         var exitCode = await HyperTokenCommandLine.RunAsync(["inspect", .. arguments], output, error);
         return (exitCode, output.ToString(), error.ToString());
     }

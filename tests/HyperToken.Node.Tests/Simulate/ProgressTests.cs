@@ -39,7 +39,7 @@ public sealed class ProgressTests
     [Fact]
     public void In_a_pipe_there_is_a_line_every_five_seconds_of_a_run()
     {
-        using var error = new StringWriter();
+        using var error = new CapturedText();
         var ticker = new ProgressTicker(error);
 
         foreach (var (run, seconds) in ((int, double)[])[(1, 0.5), (1, 4.9), (1, 5), (1, 9.9), (1, 10.1), (2, 4), (2, 6)])
@@ -52,7 +52,7 @@ public sealed class ProgressTests
     [Fact]
     public void On_a_terminal_one_line_is_written_over_and_erased_at_the_end()
     {
-        using var terminal = new StringWriter();
+        using var terminal = new CapturedText();
         var line = new ProgressLine(terminal, () => 30);
 
         line.Report(At(1, SimulationPhase.Building, null, 1));

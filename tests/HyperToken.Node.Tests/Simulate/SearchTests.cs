@@ -83,7 +83,7 @@ public sealed class SearchTests
         Assert.Equal("1 seed, 1 finding", lines[3]);
 
         var simulator = new FakeSimulator();
-        using var nowhere = new StringWriter();
+        using var nowhere = new CapturedText();
         var command = lines[1].Split("hypertoken ")[1];
         Assert.Equal(0, await HyperTokenCommandLine.RunAsync([.. command.Split(' '), "--threads", "1"], nowhere, nowhere, simulator.Run));
         Assert.Equal(FaultSearch.ScenarioOf(seed), Assert.Single(simulator.Runs));
@@ -150,7 +150,7 @@ public sealed class SearchTests
     [Fact]
     public void Progress_tells_seeds_findings_rate_and_time_left()
     {
-        using var error = new StringWriter();
+        using var error = new CapturedText();
         var ticker = new ProgressTicker(error);
 
         ticker.Report(new SearchProgress(4, 20, 0, TimeSpan.FromSeconds(4)));
@@ -169,8 +169,8 @@ public sealed class SearchTests
     [Fact]
     public async Task The_search_itself_is_run_unless_replaced()
     {
-        using var output = new StringWriter();
-        using var error = new StringWriter();
+        using var output = new CapturedText();
+        using var error = new CapturedText();
 
         var exitCode = await HyperTokenCommandLine.RunAsync(["simulate", "--search", "1", "--seed", "2", "--json"], output, error);
 
@@ -183,16 +183,16 @@ public sealed class SearchTests
 
     private static (int ExitCode, string Output, string Error) Run(FakeSearch search, SearchSettings settings, CancellationToken stop)
     {
-        using var output = new StringWriter();
-        using var error = new StringWriter();
+        using var output = new CapturedText();
+        using var error = new CapturedText();
         var exitCode = new SearchRun(settings, search.Run, new ProgressTicker(error), output, error).Run(stop);
         return (exitCode, output.ToString(), error.ToString());
     }
 
     private static async Task<(int ExitCode, string Output, string Error)> RunAsync(FakeSearch search, string arguments)
     {
-        using var output = new StringWriter();
-        using var error = new StringWriter();
+        using var output = new CapturedText();
+        using var error = new CapturedText();
         var exitCode = await HyperTokenCommandLine.RunAsync(
             ["simulate", .. arguments.Split(' ')], output, error, new FakeSimulator().Run, search.Run);
         return (exitCode, output.ToString(), error.ToString());

@@ -11,8 +11,8 @@ public sealed class SimulateRunTests : IDisposable
     private static readonly SimulationOptions[] Sizes = [new() { Peers = 10 }, new() { Peers = 20 }, new() { Peers = 30 }];
 
     private readonly CancellationTokenSource _stop = new();
-    private readonly StringWriter _output = new();
-    private readonly StringWriter _error = new();
+    private readonly CapturedText _output = new();
+    private readonly CapturedText _error = new();
 
     [Fact]
     public void A_stopped_run_prints_the_rows_that_are_done_and_the_unfinished_one_marked()

@@ -92,8 +92,8 @@ public sealed class SimulateUsageTests
     private static async Task<string> RefusedAsync(params string[] arguments)
     {
         var simulator = new FakeSimulator();
-        using var output = new StringWriter();
-        using var error = new StringWriter();
+        using var output = new CapturedText();
+        using var error = new CapturedText();
 
         var exitCode = await HyperTokenCommandLine.RunAsync(["simulate", .. arguments], output, error, simulator.Run);
 

@@ -248,8 +248,8 @@ public sealed class SimulateVerbTests
     private static async Task<(int ExitCode, string Output, string Error, IReadOnlyList<SimulationOptions> Runs)> RunAsync(params string[] arguments)
     {
         var simulator = new FakeSimulator();
-        using var output = new StringWriter();
-        using var error = new StringWriter();
+        using var output = new CapturedText();
+        using var error = new CapturedText();
         var exitCode = await HyperTokenCommandLine.RunAsync(["simulate", .. arguments], output, error, simulator.Run, new FakeSearch().Run);
         return (exitCode, output.ToString(), error.ToString(), simulator.Runs);
     }

@@ -1,0 +1,48 @@
+using System.Text;
+
+namespace HyperToken.Node.Streams;
+
+/// <summary>
+/// The program reads and writes UTF-8, but the console of Windows takes bytes in its own code page. These streams use its UTF-16 functions
+/// instead. Changing the code page would also change it for the shell, and outlast a crash.
+/// </summary>
+internal static class WindowsConsole
+{
+    public static readonly Encoding Utf8 = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
+
+    public static Stream OpenOutput() => Open(Console.OpenStandardOutput, Console.IsOutputRedirected);
+
+    public static Stream OpenError() => Open(Console.OpenStandardError, Console.IsErrorRedirected);
+
+    /// <summary>Opens the keyboard. Call it only if standard input is not redirected.</summary>
+    public static Stream OpenInput()
+    {
+        Console.InputEncoding = Encoding.Unicode;
+        return AsUtf8(new Keyboard(Console.OpenStandardInput()));
+    }
+
+    /// <summary>Returns a stream of UTF-8 over one of UTF-16. It keeps the start of a character until its rest comes.</summary>
+    public static Stream AsUtf8(Stream console) => Encoding.CreateTranscodingStream(console, Encoding.Unicode, Utf8, leaveOpen: true);
+
+    /// <summary>With this encoding, .NET opens the console for UTF-16 and leaves its code page alone.</summary>
+    private static Stream Open(Func<Stream> open, bool isRedirected)
+    {
+        if (isRedirected)
+            return open();
+
+        Console.OutputEncoding = Encoding.Unicode;
+        return AsUtf8(open());
+    }
+
+    /// <summary>Ends at a line that starts with Ctrl-Z. The console does that by itself only for programs that read bytes.</summary>
+    internal sealed class Keyboard(Stream console) : OneWayStream
+    {
+        public override bool CanRead => true;
+
+        public override int Read(byte[] buffer, int offset, int count)
+        {
+            var read = console.Read(buffer, offset, count);
+            return buffer.AsSpan(offset, read) is [0x1a, 0, ..] ? 0 : read;
+        }
+    }
+}
