@@ -84,6 +84,10 @@ internal static class PeerSetup
         {
             throw new UsageException(wrong.Message);
         }
+        catch (Exception refused) when (KeyImport.IsRefusal(refused))
+        {
+            throw new UsageException($"This system cannot make a key for ECDSA on the curve P-256, which a peer needs: {refused.Message}");
+        }
     }
 
     /// <summary>Starts to listen.</summary>
