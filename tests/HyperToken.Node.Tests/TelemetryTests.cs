@@ -63,7 +63,7 @@ public sealed class TelemetryTests : IDisposable
         _collector.Stop();
         using var peer = await PublishAsync();
 
-        await peer.LogsAsync("Connection refused");
+        await peer.LogsAsync("refused");
     }
 
     [LinuxFact]

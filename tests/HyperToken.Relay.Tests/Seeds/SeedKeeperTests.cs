@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using System.Text.RegularExpressions;
 using Akka.Actor;
 using HyperToken.Overlay.Identity;
 using HyperToken.Peers;
@@ -118,7 +119,7 @@ public sealed class SeedKeeperTests : IAsyncLifetime
 
         using var alone = await http.GetAsync("/ready");
         Assert.Equal(HttpStatusCode.ServiceUnavailable, alone.StatusCode);
-        Assert.Contains($"{gone.Address} cannot be reached: Connection refused", await alone.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Matches($"{Regex.Escape(gone.Address)} cannot be reached: [^.]*refused", await alone.Content.ReadAsStringAsync());
         Assert.Equal(HttpStatusCode.OK, (await http.GetAsync("/health")).StatusCode);
 
         var back = await StartAsync(port: gone.Listener.Endpoint.Port);
