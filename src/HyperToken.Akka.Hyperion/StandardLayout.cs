@@ -86,7 +86,9 @@ internal sealed record StandardLayout(string[] Names, Func<object, object?[]> Sp
             type.GetConstructor(type.GenericTypeArguments)!.Invoke);
     }
 
-    /// <summary>A small number stands in the first field. Otherwise that has the sign, and the second the magnitude, lowest word first.</summary>
+    /// <summary>
+    /// A small number stands in the first field. Otherwise that has the sign, and the second the magnitude, lowest word first.
+    /// </summary>
     private static object?[] SplitNumber(BigInteger number)
     {
         if (number > int.MinValue && number <= int.MaxValue)

@@ -16,9 +16,8 @@ public sealed class AnswerTests
         await AnswerWithAsync(other, "long", text);
         await AnswerWithAsync(other, "stock", new Stock([1, 2], ImmutableDictionary<string, int>.Empty.Add("tea", 3), keeper));
 
-        var answers = (asker.Peer.Topics.AskAsync<string>("long", "?", Patience.Limit), asker.Peer.Topics.AskAsync<Stock>("stock", "?", Patience.Limit));
-        Assert.Equal(text, await answers.Item1);
-        var stock = await answers.Item2;
+        Assert.Equal(text, await asker.Peer.Topics.AskAsync<string>("long", "?", Patience.Limit));
+        var stock = await asker.Peer.Topics.AskAsync<Stock>("stock", "?", Patience.Limit);
         Assert.Equal([1, 2], stock.Shelves);
         Assert.Equal((3, other.Address), (stock.Counts["tea"], stock.Keeper.Path.Address));
     }

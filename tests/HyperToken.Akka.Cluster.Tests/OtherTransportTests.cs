@@ -47,7 +47,8 @@ public sealed class OtherTransportTests
     public async Task Only_the_transport_that_runs_should_choose_the_interface(string protocol, string settings, string expected)
     {
         var config = ConfigurationFactory.ParseString(settings).WithFallback(Defaults);
-        Assert.Equal(IPAddress.Parse(expected), await DirectListener.InterfaceOfAsync(config, new Address(protocol, "shop", "10.0.0.5", 1)));
+        var self = new Address(protocol, "shop", "10.0.0.5", 1);
+        Assert.Equal(IPAddress.Parse(expected), await DirectListener.InterfaceOfAsync(config, self));
     }
 
     [Theory]

@@ -89,10 +89,14 @@ internal sealed class DirectListener(Socket socket, ILoggingAdapter log) : IDisp
         if (DotNettySettings.Of(config, self) is { } remote)
         {
             var family = remote.GetBoolean("dns-use-ipv6") ? AddressFamily.InterNetworkV6 : AddressFamily.InterNetwork;
-            return remote.GetString("hostname") is { Length: > 0 } host ? await FindAsync(host, family).ConfigureAwait(false) : IPAddress.Any;
+            return remote.GetString("hostname") is { Length: > 0 } host
+                ? await FindAsync(host, family).ConfigureAwait(false)
+                : IPAddress.Any;
         }
 
-        var own = self.Host is { Length: > 0 } ? await FindAsync(self.Host, AddressFamily.Unspecified).ConfigureAwait(false) : IPAddress.Any;
+        var own = self.Host is { Length: > 0 }
+            ? await FindAsync(self.Host, AddressFamily.Unspecified).ConfigureAwait(false)
+            : IPAddress.Any;
         return own.Equals(IPAddress.Any) || own.Equals(IPAddress.IPv6Any)
             ? throw new SocketException((int)SocketError.AddressNotAvailable, $"The node's address {self} names no single interface.")
             : own;

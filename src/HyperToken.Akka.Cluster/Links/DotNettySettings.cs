@@ -3,7 +3,9 @@ using Akka.Configuration;
 
 namespace HyperToken.Clustering.Links;
 
-/// <summary>Finds the settings of Akka.Remote's TCP transport. Its defaults are always there, but say nothing about another transport.</summary>
+/// <summary>
+/// Finds the settings of Akka.Remote's TCP transport. Its defaults are always there, but say nothing about another transport.
+/// </summary>
 internal static class DotNettySettings
 {
     /// <summary>Returns the section of the transport that gives a node its address, or null if that transport is not DotNetty's.</summary>

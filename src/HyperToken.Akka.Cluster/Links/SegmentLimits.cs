@@ -19,7 +19,9 @@ internal sealed record SegmentLimits(int SegmentBytes, int UnderWayBytes)
     /// </summary>
     public int ReportAfterBytes => (UnderWayBytes / 2) - SegmentBytes;
 
-    /// <summary>Whether a node's Akka.Remote takes wide segments with their headers. By default it does; of other transports nothing is known.</summary>
+    /// <summary>
+    /// Whether a node's Akka.Remote takes wide segments with their headers. By default it does; of other transports nothing is known.
+    /// </summary>
     public static bool MayBeWide(ActorSystem system) =>
         DotNettySettings.Of(system)?.GetByteSize("maximum-frame-size", 0) >= Wide.SegmentBytes + (8 << 10);
 }

@@ -19,7 +19,9 @@ public static class KeyFile
 
     /// <inheritdoc cref="LoadOrCreate(string)"/>
     /// <param name="path">The file.</param>
-    /// <param name="warn">Is called if other users may read the file and this one cannot prevent it, as with a mounted secret, or a mount without modes.</param>
+    /// <param name="warn">
+    /// Is called if other users may read the file and this one cannot prevent it, as with a mounted secret, or a mount without modes.
+    /// </param>
     public static KeyPair LoadOrCreate(string path, Action<string>? warn)
     {
         ArgumentException.ThrowIfNullOrEmpty(path);

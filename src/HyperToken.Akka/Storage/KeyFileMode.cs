@@ -27,10 +27,11 @@ internal sealed class KeyFileMode(Func<string, UnixFileMode> modeOf)
             return;
 
         var chmod = TryChmod(path, mode);
+        var danger = $"other users of this machine can read the key file {path}, and pose as this peer.";
         if (chmod == Chmod.IsIgnored || (chmod == Chmod.IsRefused && IsInFolderWithoutModes(path)))
             warn?.Invoke($"the key file {path} is on a mount without file modes, so other users may read it, and pose as this peer.");
         else if (chmod == Chmod.IsRefused && (mode & Others & ~OthersRead) == 0)
-            warn?.Invoke($"other users of this machine can read the key file {path}, and pose as this peer. Its mode cannot be changed from here.");
+            warn?.Invoke($"{danger} Its mode cannot be changed from here.");
         else
             throw new KeyFileException($"The key file {path} can be used by others than its owner; 'chmod 600 {path}' mends that.");
     }
@@ -53,7 +54,9 @@ internal sealed class KeyFileMode(Func<string, UnixFileMode> modeOf)
         }
     }
 
-    /// <summary>A share may give all files to one user, and refuse chmod to the rest. A new file then does not get the mode it asks for.</summary>
+    /// <summary>
+    /// A share may give all files to one user, and refuse chmod to the rest. A new file then does not get the mode it asks for.
+    /// </summary>
     private bool IsInFolderWithoutModes(string path)
     {
         var probe = $"{File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path}.{Guid.NewGuid():N}";

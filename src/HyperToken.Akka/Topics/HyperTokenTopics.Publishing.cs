@@ -59,7 +59,9 @@ public sealed partial class HyperTokenTopics
     /// <param name="topic">The topic.</param>
     /// <param name="question">The object that subscribers receive.</param>
     /// <param name="limit">How long to wait, at most an hour.</param>
-    /// <exception cref="AskTimeoutException">No answer has arrived in time. The message says so if one was too long or unreadable.</exception>
+    /// <exception cref="AskTimeoutException">
+    /// No answer has arrived in time. The message says so if one was too long or unreadable.
+    /// </exception>
     public async Task<T> AskAsync<T>(string topic, object question, TimeSpan limit)
     {
         var answers = await PublishQuestionAsync<T>(topic, question, limit).ConfigureAwait(false);

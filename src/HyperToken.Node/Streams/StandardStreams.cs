@@ -12,7 +12,8 @@ internal static class StandardStreams
     private static readonly TimeSpan ErrorPatience = TimeSpan.FromSeconds(2);
     private static readonly CancellationTokenSource Closed = new();
     private static readonly OutputStream Output = new(OperatingSystem.IsWindows() ? WriterOf(WindowsConsole.OpenOutput()) : WriteOutput);
-    private static readonly OutputStream Error = new(OperatingSystem.IsWindows() ? WriterOf(WindowsConsole.OpenError()) : Descriptor.Error.Write);
+    private static readonly OutputStream Error =
+        new(OperatingSystem.IsWindows() ? WriterOf(WindowsConsole.OpenError()) : Descriptor.Error.Write);
     private static LineQueue? _outputQueue;
     private static LineQueue? _errorQueue;
 

@@ -5,7 +5,9 @@ namespace HyperToken.Overlay.Identity;
 /// <summary>Hands keys to the operating system's cryptography, with the same result on every system.</summary>
 internal static class KeyImport
 {
-    /// <summary>Whether an exception says that a key is bad. For a point off the curve, Windows says that it does not support the curve.</summary>
+    /// <summary>
+    /// Whether an exception says that a key is bad. For a point off the curve, Windows says that it does not support the curve.
+    /// </summary>
     public static bool IsRefusal(Exception failure) => failure is CryptographicException or PlatformNotSupportedException;
 
     /// <summary>Imports a SubjectPublicKeyInfo. Returns false if the system refuses it.</summary>
@@ -35,7 +37,9 @@ internal static class KeyImport
         }
     }
 
-    /// <summary>Imports PKCS #8 as plain numbers, because Windows itself reads that format only for a user whose profile is loaded.</summary>
+    /// <summary>
+    /// Imports PKCS #8 as plain numbers, because Windows itself reads that format only for a user whose profile is loaded.
+    /// </summary>
     /// <returns>The number of bytes that the key takes.</returns>
     public static int Private(ECDsa key, ReadOnlySpan<byte> privateKey)
     {

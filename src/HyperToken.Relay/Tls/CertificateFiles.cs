@@ -129,7 +129,8 @@ internal sealed class CertificateFiles : IDisposable
             (_replaced, _options) = (Certificate, renewed);
             _remindAt = default;
         }
-        catch (Exception unusable) when (unusable is IOException or UnauthorizedAccessException or ArgumentException || KeyImport.IsRefusal(unusable))
+        catch (Exception unusable)
+            when (unusable is IOException or UnauthorizedAccessException or ArgumentException || KeyImport.IsRefusal(unusable))
         {
             if (_warned != unusable.Message)
                 _warn?.Invoke($"The renewed certificate {_files.Path} cannot be used, so the last one is still served: {unusable.Message}");

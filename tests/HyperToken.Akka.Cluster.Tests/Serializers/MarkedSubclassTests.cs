@@ -16,10 +16,11 @@ public sealed class MarkedSubclassTests : IDisposable
     public void A_marked_class_should_travel_through_Hyperion_after_its_unmarked_base_has_travelled_as_JSON()
     {
         Type[] marked = [typeof(Express), typeof(Insured)];
-        foreach (var unmarked in marked.SelectMany(type => type.GetInterfaces()).Where(type => type != typeof(IShopEvent)).Append(typeof(Parcel)))
-            Assert.IsType<NewtonSoftJsonSerializer>(_shop.System.Serialization.FindSerializerForType(unmarked));
+        var serialization = _shop.System.Serialization;
+        foreach (var unmarked in marked.SelectMany(type => type.GetInterfaces()).Append(typeof(Parcel)).Except([typeof(IShopEvent)]))
+            Assert.IsType<NewtonSoftJsonSerializer>(serialization.FindSerializerForType(unmarked));
 
-        Assert.All(marked, type => Assert.Equal(HyperionSystem.SerializerId, _shop.System.Serialization.FindSerializerForType(type).Identifier));
+        Assert.All(marked, type => Assert.Equal(HyperionSystem.SerializerId, serialization.FindSerializerForType(type).Identifier));
     }
 
     [Fact]

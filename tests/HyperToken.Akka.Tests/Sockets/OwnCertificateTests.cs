@@ -31,7 +31,8 @@ public sealed class OwnCertificateTests : LiveTestKit
     {
         using var keys = KeyPair.Generate();
         var warnings = new List<string>();
-        using var own = new OwnCertificate(() => warnings is [] ? throw new CryptographicException("No store.") : PeerCertificate.Create(keys))
+        using var own = new OwnCertificate(
+            () => warnings is [] ? throw new CryptographicException("No store.") : PeerCertificate.Create(keys))
         {
             Warn = warnings.Add,
         };

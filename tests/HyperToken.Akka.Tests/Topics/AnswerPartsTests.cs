@@ -29,7 +29,8 @@ public sealed class AnswerPartsTests
     [Fact]
     public void Unfinished_answers_should_take_a_bounded_memory()
     {
-        Assert.Contains("max-payload", Assert.Throws<InvalidDataException>(() => _parts.Add(AnswerParts.Split([.. Answer, 0]).First())).Message);
+        var tooLong = AnswerParts.Split([.. Answer, 0]).First();
+        Assert.Contains("max-payload", Assert.Throws<InvalidDataException>(() => _parts.Add(tooLong)).Message);
         for (var i = 0; i < 16; i++)
             _parts.Add(AnswerParts.Split(Answer).First());
 

@@ -131,7 +131,8 @@ public sealed class InspectTests : IAsyncLifetime
         var (exitCode, output, error) = await RunAsync(_address, "peer");
 
         Assert.Equal((1, ""), (exitCode, output));
-        Assert.Matches("^hypertoken: nobody answers at http://127.0.0.1:[0-9]+/: .*refused.*Start the process with --admin, and name the address it prints\\.\n$", error);
+        Assert.Matches("^hypertoken: nobody answers at http://127.0.0.1:[0-9]+/: .*refused.*\n$", error);
+        Assert.EndsWith("Start the process with --admin, and name the address it prints.\n", error);
     }
 
     [Fact]

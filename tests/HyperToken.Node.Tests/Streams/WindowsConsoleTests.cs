@@ -24,7 +24,8 @@ public sealed class WindowsConsoleTests
     [InlineData("\u001a\r\n", "")]
     public void Typed_text_should_arrive_in_UTF8_until_Ctrl_Z(string typed, string read)
     {
-        using var input = new StreamReader(WindowsConsole.AsUtf8(new WindowsConsole.Keyboard(new MemoryStream(Encoding.Unicode.GetBytes(typed)))));
+        using var console = new MemoryStream(Encoding.Unicode.GetBytes(typed));
+        using var input = new StreamReader(WindowsConsole.AsUtf8(new WindowsConsole.Keyboard(console)));
         Assert.Equal(read, input.ReadToEnd());
     }
 }

@@ -18,7 +18,9 @@ internal sealed class OwnCertificate(Func<SslStreamCertificateContext> create) :
     /// <summary>Is told why the certificate cannot be made. Otherwise that would look like a fault of each peer that connects.</summary>
     public Action<string>? Warn { get; set; }
 
-    /// <exception cref="AuthenticationException">The peer has stopped, or the system refuses the key. The next call tries again.</exception>
+    /// <exception cref="AuthenticationException">
+    /// The peer has stopped, or the system refuses the key. The next call tries again.
+    /// </exception>
     public SslStreamCertificateContext Get()
     {
         lock (_lock)

@@ -48,8 +48,8 @@ internal static class PeerCertificate
     }
 
     /// <summary>
-    /// Loads a PFX into the user's key store, or else into the machine's: under IIS and Azure App Service a user may have no profile. Windows
-    /// keeps the key there until the certificate is disposed. Other systems ignore the choice.
+    /// Loads a PFX into the user's key store, or else into the machine's: under IIS and Azure App Service a user may have no profile.
+    /// Windows keeps the key there until the certificate is disposed. Other systems ignore the choice.
     /// </summary>
     public static T InAnyKeyStore<T>(Func<X509KeyStorageFlags, T> load)
     {

@@ -8,7 +8,9 @@ using Newtonsoft.Json.Serialization;
 
 namespace HyperToken.Topics;
 
-/// <summary>Writes collections so that Json.NET reads them back as they were. Only the writer changes, so every node can read them.</summary>
+/// <summary>
+/// Writes collections so that Json.NET reads them back as they were. Only the writer changes, so every node can read them.
+/// </summary>
 internal static class JsonCollections
 {
     private static readonly Type[] Stacks = [typeof(Stack<>), typeof(ConcurrentStack<>), typeof(ImmutableStack<>)];
