@@ -12,9 +12,9 @@ internal sealed class AkkaCluster(ActorSystem system) : ICluster
 
     public string Self => _cluster.SelfAddress.ToString();
 
-    public void ReportMembersTo(IActorRef peer) =>
+    public void ReportMembersTo(IActorRef peer, Func<IEnumerable<string>> linked, TimeSpan grace) =>
         ((ExtendedActorSystem)system).SystemActorOf(
-            Props.Create<MemberWatcher>(peer).WithDeploy(Deploy.Local), $"hypertoken-members-{peer.Path.Uid}");
+            Props.Create<MemberWatcher>(peer, linked, grace).WithDeploy(Deploy.Local), $"hypertoken-members-{peer.Path.Uid}");
 
     public string? NodeIn(string peerAddress) => MemberAddress.NodeIn(peerAddress)?.ToString();
 }

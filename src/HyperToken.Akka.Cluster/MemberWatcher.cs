@@ -1,17 +1,30 @@
+using System.Diagnostics;
 using Akka.Actor;
 using Akka.Cluster;
+using Akka.Event;
+using HyperToken.Clustering.Links;
 using HyperToken.Components;
 using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Clustering;
 
-/// <summary>Tells a peer the other members of its cluster whenever they change. It stops with that peer.</summary>
-internal sealed class MemberWatcher(IActorRef peer) : UntypedActor
+/// <summary>
+/// Tells a peer the other members of its cluster whenever they change. It stops with that peer. A member's peer sends its last messages
+/// while the cluster removes it, so a member that has exited counts until its link closes.
+/// </summary>
+/// <param name="peer">The peer's actor.</param>
+/// <param name="linked">Lists the addresses of its neighbours.</param>
+/// <param name="grace">The longest time for which a member counts after its removal.</param>
+internal sealed class MemberWatcher(IActorRef peer, Func<IEnumerable<string>> linked, TimeSpan grace) : UntypedActor, IWithTimers
 {
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
+
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly Dictionary<UniqueAddress, Member> _members = [];
     private string[]? _told;
     private bool _hasLeader;
+
+    public ITimerScheduler Timers { get; set; } = null!;
 
     protected override void PreStart()
     {
@@ -26,9 +39,16 @@ internal sealed class MemberWatcher(IActorRef peer) : UntypedActor
         switch (message)
         {
             case ClusterEvent.MemberRemoved removed:
-                _members.Remove(removed.Member.UniqueAddress);
+                if (removed.HasExited())
+                    RemoveWhenUnlinked(new Exited(removed.Member.UniqueAddress, Stopwatch.GetTimestamp()));
+                else
+                    _members.Remove(removed.Member.UniqueAddress);
+                break;
+            case Exited exited:
+                RemoveWhenUnlinked(exited);
                 break;
             case ClusterEvent.IMemberEvent changed:
+                EndEarlierLife(changed.Member.UniqueAddress);
                 _members[changed.Member.UniqueAddress] = changed.Member;
                 break;
             case ClusterEvent.LeaderChanged changed:
@@ -45,6 +65,25 @@ internal sealed class MemberWatcher(IActorRef peer) : UntypedActor
         TellPeer();
     }
 
+    /// <summary>The peer must see the address go before it comes again, or it would take the new process for the old one.</summary>
+    private void EndEarlierLife(UniqueAddress next)
+    {
+        if (_members.Keys.FirstOrDefault(each => each.Address == next.Address && Timers.IsTimerActive(each)) is not { } earlier)
+            return;
+
+        Timers.Cancel(earlier);
+        _members.Remove(earlier);
+        TellPeer();
+    }
+
+    private void RemoveWhenUnlinked(Exited exited)
+    {
+        if (Stopwatch.GetElapsedTime(exited.At) < grace && linked().Any(each => MemberAddress.NodeIn(each) == exited.Member.Address))
+            Timers.StartSingleTimer(exited.Member, exited, LookEvery);
+        else
+            _members.Remove(exited.Member);
+    }
+
     /// <summary>
     /// A new node learns the members one by one, and the leader last. A downed one sees them all go, although they still run.
     /// </summary>
@@ -59,4 +98,6 @@ internal sealed class MemberWatcher(IActorRef peer) : UntypedActor
         if (_told?.SequenceEqual(others) != true)
             peer.Tell(new NodeMessage(new MembersChanged(_told = others)), ActorRefs.NoSender);
     }
+
+    private sealed record Exited(UniqueAddress Member, long At) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 }

@@ -25,7 +25,8 @@ namespace HyperToken;
 /// </summary>
 /// <remarks>
 /// When the actor system shuts down, relays close their clients' connections in the phase <c>service-unbind</c> of
-/// <see cref="CoordinatedShutdown"/>, and peers leave their network in the phase <c>service-stop</c>.
+/// <see cref="CoordinatedShutdown"/>, and peers leave their network in the phase <c>service-stop</c>. The peer of a cluster's member
+/// leaves in <c>cluster-exiting-done</c>, after shards and singletons have handed over.
 /// </remarks>
 /// <example><code>
 /// var peer = await system.HyperToken().StartPeerAsync();
@@ -35,6 +36,7 @@ namespace HyperToken;
 public sealed class HyperTokenExtension : IExtension
 {
     private readonly ShutdownTask _subscriptions;
+    private readonly ShutdownTask _members;
 
     internal HyperTokenExtension(ExtendedActorSystem system)
     {
@@ -58,7 +60,8 @@ public sealed class HyperTokenExtension : IExtension
         // Relays first: they publish that their clients are gone, which needs a peer.
         Relays = new ShutdownTask(system, CoordinatedShutdown.PhaseServiceUnbind, "hypertoken-close-relays");
         _subscriptions = new ShutdownTask(system, CoordinatedShutdown.PhaseServiceRequestsDone, "hypertoken-save-cursors");
-        Peers = new ShutdownTask(system, LeavePhase.Name, "hypertoken-leave");
+        Peers = new ShutdownTask(system, LeavePhase.OfPeers.Name, "hypertoken-leave");
+        _members = new ShutdownTask(system, LeavePhase.OfMembers.Name, "hypertoken-leave-cluster");
         CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "hypertoken-close-claims", () => ClaimFiles.CloseAsync(Settings.AskTimeout));
     }
 
@@ -135,13 +138,21 @@ public sealed class HyperTokenExtension : IExtension
             ClaimFile = await ReadClaimsAsync(options, settings, memory).ConfigureAwait(false),
         };
         var actor = await StartActorAsync(blueprint, log).ConfigureAwait(false);
-        options.Cluster?.ReportMembersTo(actor);
+        options.Cluster?.ReportMembersTo(actor, () => LinkedAddressesOf(contact.Id), LeavePhase.TimeFor(settings));
         await actor.Ask<PeerRequests.Done>(PeerRequests.AwaitStart.Instance, settings.AskTimeout).ConfigureAwait(false);
         var peer = new HyperTokenPeer(contact, keys, actor, this, settings, memory, log);
-        Peers.Add(peer, peer.LeaveAtShutdownAsync, peer.Stopped);
+        var phase = options.Cluster is null ? LeavePhase.OfPeers : LeavePhase.ForMember(peer);
+        Peers.Add(peer, () => phase == LeavePhase.OfPeers ? peer.LeaveAtShutdownAsync(phase) : Task.CompletedTask, peer.Stopped);
+        if (phase == LeavePhase.OfMembers)
+            _members.Add(peer, () => peer.LeaveAtShutdownAsync(phase), peer.Stopped);
+
         _subscriptions.Add(peer, peer.StopSubscriptionsAsync, peer.Stopped);
         return peer;
     }
+
+    private IEnumerable<string> LinkedAddressesOf(PeerId peer) => Network.TryFind(peer, out var endpoint)
+        ? endpoint.Open.OfType<StreamLink>().Select(link => link.KnownRemote?.Address).OfType<string>()
+        : [];
 
     private async Task<IActorRef> StartActorAsync(PeerBlueprint blueprint, LogHandle log)
     {

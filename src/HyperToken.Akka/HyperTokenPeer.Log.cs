@@ -89,6 +89,12 @@ public sealed partial class HyperTokenPeer
             return wait;
 
         var until = Extension.Clock.Now + wait;
+        if (topics.Mediator is { } mediator && wait > TimeSpan.Zero)
+        {
+            Task drained = mediator.Ask(new Topics.TopicsHandle.DrainMediator(), wait, _stopped);
+            await drained.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
         topics.Queue.SetLeaving(true);
         await AskUnlessStoppedAsync(topics.Actor, new LeaveTopics(until), wait).ConfigureAwait(false);
         return until - Overlay.Instant.Min(until, Extension.Clock.Now);

@@ -166,7 +166,7 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     /// Leaves because the actor system shuts down. A peer that is linked to peers of the same system only has nobody to say goodbye to: all of
     /// them are about to stop, and thousands of goodbyes would only hold up the shutdown.
     /// </summary>
-    internal Task LeaveAtShutdownAsync() => IsLinkedToOtherSystems ? LeavePhase.LeaveAsync(this) : Task.CompletedTask;
+    internal Task LeaveAtShutdownAsync(LeavePhase phase) => IsLinkedToOtherSystems ? phase.LeaveAsync(this) : Task.CompletedTask;
 
     internal bool HasLinks => Extension.Network.TryFind(Id, out var endpoint) && endpoint.Open.Any();
 

@@ -33,7 +33,9 @@ public sealed class StartAndStopTests
     public async Task The_shutdown_should_have_time_for_a_long_leave_wait(string config, int seconds)
     {
         await using var service = Build($"{NoCluster}, {config}", akka => akka.WithHyperToken());
-        Assert.Equal(seconds, CoordinatedShutdown.Get(SystemOf(service)).Timeout(CoordinatedShutdown.PhaseServiceStop).TotalSeconds);
+        Assert.All(
+            [CoordinatedShutdown.PhaseServiceStop, CoordinatedShutdown.PhaseClusterExitingDone],
+            phase => Assert.Equal(seconds, CoordinatedShutdown.Get(SystemOf(service)).Timeout(phase).TotalSeconds));
     }
 
     [Fact]
@@ -104,9 +106,9 @@ public sealed class StartAndStopTests
             return;
 
         Assert.DoesNotContain(node.Log.Warnings, IsTimeout);
-        Assert.Contains(node.Log.Warnings, warning => warning.Contains("phases.service-stop.timeout", StringComparison.Ordinal));
+        Assert.Contains(node.Log.Warnings, warning => warning.Contains("phases.cluster-exiting-done.timeout", StringComparison.Ordinal));
 
-        static bool IsTimeout(string warning) => warning.Contains("[service-stop] timed out", StringComparison.Ordinal);
+        static bool IsTimeout(string warning) => warning.Contains("[cluster-exiting-done] timed out", StringComparison.Ordinal);
     }
 
     [Fact]

@@ -95,18 +95,21 @@ internal sealed class DirectLinks(ActorSystem system)
 
     public void ReportWithoutPort(Address address) => Report(address, LogLevel.InfoLevel, "it has no hypertoken.link.cluster-port open.");
 
-    /// <summary>Closes the direct links of a node that is no member any more, and forgets its key.</summary>
-    public void OnRemoved(Address address)
+    /// <summary>Forgets the key of a node that is no member any more, and closes its direct links after a time.</summary>
+    public async Task CloseAsync(Address address, TimeSpan grace)
     {
+        Node? node;
         lock (_lock)
         {
-            if (!_nodes.Remove(address, out var node))
+            if (!_nodes.Remove(address, out node))
                 return;
-
-            // The node's next life may have linked already. Its link has to begin again, so that its key is admitted again.
-            node.Invited?.Link.Cut();
-            node.Channels.ForEach(channel => channel.Cut());
         }
+
+        await Task.Delay(grace, _peer.Stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // The node's next life may have linked already. Its link has to begin again, so that its key is admitted again.
+        node.Invited?.Link.Cut();
+        node.Channels.ForEach(channel => channel.Cut());
     }
 
     /// <summary>Returns why the attempt has failed, or null if the link moves.</summary>

@@ -49,7 +49,9 @@ internal sealed class RemoteListener : UntypedActor
                     _direct?.ReportWithoutPort(channel.Node);
                 break;
             case ClusterEvent.MemberRemoved removed:
-                _direct!.OnRemoved(removed.Member.Address);
+                // A node that exits sees all members go, and its peer has yet to say goodbye to them.
+                if (!Cluster.Get(Context.System).IsTerminated)
+                    _ = _direct!.CloseAsync(removed.Member.Address, removed.HasExited() ? LeavePhase.TimeFor(_peer.Settings) : TimeSpan.Zero);
                 break;
             case Terminated:
                 Context.Stop(Self);

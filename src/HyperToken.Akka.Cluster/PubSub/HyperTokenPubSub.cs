@@ -30,7 +30,9 @@ public sealed class HyperTokenPubSub : IExtension
 
         var peer = ClusterPeer.FindOrStartAsync(system, new ClusterPeerOptions { Role = role });
         var theirUse = system.HyperToken().Settings.DistributedPubSub;
-        _mediator = system.SystemActorOf(Props.Create<Mediator>(peer, settings, theirUse).WithDeploy(Deploy.Local), NameOf(system, theirUse));
+        var props = Props.Create<Mediator>(peer, settings, theirUse).WithDeploy(Deploy.Local);
+        var dispatcher = system.Settings.Config.GetString("akka.cluster.pub-sub.use-dispatcher");
+        _mediator = system.SystemActorOf(string.IsNullOrEmpty(dispatcher) ? props : props.WithDispatcher(dispatcher), NameOf(system, theirUse));
     }
 
     /// <summary>The actor that takes <see cref="Publish"/>, <see cref="Subscribe"/>, <see cref="Send"/> and the other messages of DistributedPubSub.</summary>

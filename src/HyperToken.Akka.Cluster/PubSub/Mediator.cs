@@ -1,31 +1,33 @@
 using System.Collections.Immutable;
+using System.Text.RegularExpressions;
 using Akka.Actor;
 using Akka.Cluster.Tools.PublishSubscribe;
 using Akka.Cluster.Tools.PublishSubscribe.Internal;
 using Akka.Dispatch;
 using Akka.Event;
 using Akka.Routing;
+using HyperToken.Components;
 using HyperToken.Configuration;
 using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Wiring;
 using HyperToken.Topics;
 
 namespace HyperToken.Clustering;
 
 /// <summary>
 /// Translates the messages of DistributedPubSub into calls of the topics. Its senders cannot be made to wait, so their messages wait in
-/// its mailbox while the topics have no room, as they do in Akka.NET's own mediator.
+/// its mailbox while the topics have no room, as they do in Akka.NET's own mediator. It stops with its peer.
 /// </summary>
-internal sealed class Mediator(Task<ClusterPeer> starting, DistributedPubSubSettings settings, PubSubUse use) : UntypedActor
+internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPubSubSettings settings, PubSubUse use) : UntypedActor
 {
     private const int MaxOpen = 512;
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly IActorRef _original = use == PubSubUse.Off ? ActorRefs.Nobody : DistributedPubSub.Get(Context.System).Mediator;
-    private readonly IActorRef _deadLetters = Context.System.DeadLetters;
-    private readonly IActorRef _self = Context.Self;
     private readonly Dictionary<string, IActorRef> _put = [];
     private readonly Queue<Task> _open = [];
     private PatientPublisher _patient = null!;
+    private MediatorRoutes _routes = null!;
     private HyperTokenTopics _topics = null!;
 
     private bool RoutesToAll => settings.RoutingLogic is BroadcastRoutingLogic;
@@ -42,8 +44,8 @@ internal sealed class Mediator(Task<ClusterPeer> starting, DistributedPubSubSett
             return;
         }
 
-        if (_topics is null)
-            _deadLetters.Tell(new DeadLetter(message, Sender, Self));
+        if (_topics is null || message is Subscribe { Ref: null } or Unsubscribe { Ref: null } or Put { Ref: null } or Remove { Path: null })
+            Context.System.DeadLetters.Tell(new DeadLetter(message, Sender, Self));
         else if (use == PubSubUse.Publish && message is IDistributedPubSubMessage or GetTopics or CountSubscribers)
             _original.Forward(message);
         else
@@ -53,14 +55,19 @@ internal sealed class Mediator(Task<ClusterPeer> starting, DistributedPubSubSett
     private static Registration RegistrationOf(string topic, string? group) =>
         string.IsNullOrEmpty(group) ? new Registration(RegistrationKind.Topic, topic) : new Registration(RegistrationKind.Queue, topic, group);
 
+    /// <summary>An actor that another node has deployed here is known by the path that it has there.</summary>
+    private static string PathOf(IActorRef actor) => DeployedPath().Replace(actor.Path.ToStringWithoutAddress(), "$1");
+
+    [GeneratedRegex("^/remote/.+(/user/.+)")]
+    private static partial Regex DeployedPath();
+
     /// <summary>The mailbox waits meanwhile. A message of the application may be in it ahead of <see cref="Start"/>.</summary>
     private async Task StartAsync(object first)
     {
         try
         {
-            _topics ??= (await starting).Topics;
-            _patient ??= new PatientPublisher(settings.MaxBufferedMessagePerTopic, (publish, sender) =>
-                TryRouteAsync(publish, publish.SendOneMessageToEachGroup ? GroupRoute : TopicRoute.TopicIfHeard, publish.Topic, sender));
+            if (_topics is null)
+                Use((await starting).Topics);
         }
         catch (Exception failure)
         {
@@ -71,65 +78,61 @@ internal sealed class Mediator(Task<ClusterPeer> starting, DistributedPubSubSett
             OnReceive(first);
     }
 
+    private void Use(HyperTokenTopics topics)
+    {
+        _topics = topics;
+        _routes = new MediatorRoutes(topics, settings, Self);
+        _patient = new PatientPublisher(settings.MaxBufferedMessagePerTopic, _routes);
+        topics.Handle.Mediator = Self;
+        topics.Actor.Tell(new NodeMessage(new StartRouter()), ActorRefs.Nobody);
+        Context.Watch(topics.Peer.Actor);
+    }
+
     private void Translate(object message, IActorRef sender)
     {
-        switch (message)
+        if (CommandOf(message, sender) is { } command)
+            Send(command);
+        else if (_open.Count > 0 && message is Subscribe or Unsubscribe or Put or Remove or TopicsHandle.DrainMediator)
+            ActorTaskScheduler.RunTask(() => TranslateAfterOpenAsync(message, sender));
+        else
+            Manage(message, sender);
+    }
+
+    private MediatorCommand? CommandOf(object message, IActorRef sender) => message switch
+    {
+        Publish publish => new(publish, publish.SendOneMessageToEachGroup ? GroupRoute : TopicRoute.Topic, publish.Topic, sender),
+        PublishWithAck patient =>
+            new(patient, patient.SendOneMessageToEachGroup ? GroupRoute : TopicRoute.TopicIfHeard, patient.Topic, sender),
+        Send { LocalAffinity: true } send => new(send, RoutesToAll ? TopicRoute.OwnActorOrAll : TopicRoute.OwnActorOrOne, send.Path, sender),
+        Send send => new(send, RoutesToAll ? TopicRoute.AllActors : TopicRoute.OneActor, send.Path, sender),
+        SendToAll send => new(send, send.ExcludeSelf ? TopicRoute.OtherNodesActors : TopicRoute.AllActors, send.Path, sender),
+        _ => null,
+    };
+
+    private void Send(MediatorCommand command)
+    {
+        if (_routes.IsEarly)
         {
-            case Publish publish:
-                Await(RouteAsync(publish, publish.SendOneMessageToEachGroup ? GroupRoute : TopicRoute.Topic, publish.Topic, sender));
-                break;
-            case PublishWithAck publish:
-                Await(_patient.PublishAsync(publish, sender));
-                break;
-            case Send send:
-                Await(RouteAsync(send, send.LocalAffinity ? TopicRoute.OwnActorOrOne : RoutesToAll ? TopicRoute.AllActors : TopicRoute.OneActor, send.Path, sender));
-                break;
-            case SendToAll send:
-                Await(RouteAsync(send, send.ExcludeSelf ? TopicRoute.OtherNodesActors : TopicRoute.AllActors, send.Path, sender));
-                break;
-            case Subscribe subscribe:
-                var request =
-                    _topics.Handle.Subscription(RegistrationOf(subscribe.Topic, subscribe.Group), subscribe.Ref)
-                        with { StartsRouter = true };
-                _topics.Actor.Tell(new TopicHost.AcknowledgedRequest(request, new SubscribeAck(subscribe), sender, Self));
-                _original.Tell(subscribe, ActorRefs.Nobody);
-                break;
-            case Unsubscribe or Remove when _open.Count > 0:
-                ActorTaskScheduler.RunTask(() => TranslateAfterOpenAsync(message, sender));
-                break;
-            case Unsubscribe unsubscribe:
-                _original.Tell(unsubscribe, ActorRefs.Nobody);
-                _ = _topics.RemoveAsync(RegistrationOf(unsubscribe.Topic, unsubscribe.Group), unsubscribe.Ref).PipeTo(sender, Self, success: () => new UnsubscribeAck(unsubscribe));
-                break;
-            case Put { Ref.Path.Address.HasGlobalScope: true } put:
-                _log.Warning("A registered actor must be local: {Actor}", put.Ref);
-                break;
-            case Put put:
-                _original.Tell(put);
-                _topics.Register(_put[put.Ref.Path.ToStringWithoutAddress()] = Context.Watch(put.Ref));
-                break;
-            case Remove remove:
-                _original.Tell(remove);
-                if (_put.Remove(remove.Path, out var removed))
-                    _ = _topics.UnregisterAsync(remove.Path, Context.Unwatch(removed));
-                break;
-            case Terminated { ActorRef: var gone }:
-                if (gone.Equals(_put.GetValueOrDefault(gone.Path.ToStringWithoutAddress())))
-                    _put.Remove(gone.Path.ToStringWithoutAddress());
-                break;
-            case GetTopics:
-                _ = ListTopicsAsync().PipeTo(sender, Self);
-                break;
-            case CountSubscribers count:
-                _ = CountAsync(count.Topic).PipeTo(sender, Self);
-                break;
-            default:
-                Unhandled(message);
-                break;
+            ActorTaskScheduler.RunTask(() => SendAsync(command));
+            return;
+        }
+
+        _open.Enqueue(SendAsync(command));
+        while (_open.TryPeek(out var oldest) && oldest.IsCompleted)
+            _open.Dequeue();
+
+        // More would be refused as busy. Tasks end in any order, so no single one shows that the older ones have.
+        if (_open.Count >= Math.Clamp(_topics.Peer.Settings.Publish.MaxWaiting, 1, MaxOpen))
+        {
+            var older = Task.WhenAll(Enumerable.Range(0, (_open.Count + 1) / 2).Select(_ => _open.Dequeue()));
+            ActorTaskScheduler.RunTask(() => older);
         }
     }
 
-    /// <summary>A receiver that leaves still gets the objects that were told to the mediator before.</summary>
+    private Task SendAsync(MediatorCommand command) =>
+        command.Original is PublishWithAck ? _patient.PublishAsync(command) : _routes.SendAsync(command);
+
+    /// <summary>The objects that were told to the mediator before go to the receivers of their time.</summary>
     private async Task TranslateAfterOpenAsync(object message, IActorRef sender)
     {
         await Task.WhenAll(_open);
@@ -137,44 +140,79 @@ internal sealed class Mediator(Task<ClusterPeer> starting, DistributedPubSubSett
         Translate(message, sender);
     }
 
-    private async Task RouteAsync(IWrappedMessage command, TopicRoute route, string name, IActorRef sender)
+    private void Manage(object message, IActorRef sender)
     {
-        if (await TryRouteAsync(command, route, name, sender).ConfigureAwait(false) == 0 && settings.SendToDeadLettersWhenNoSubscribers)
-            _deadLetters.Tell(new DeadLetter(command, sender, _self), sender);
-    }
-
-    /// <summary>Returns the number of nodes that get the object, or null after a failure. Any thread may call it.</summary>
-    private async Task<int?> TryRouteAsync(IWrappedMessage command, TopicRoute route, string name, IActorRef sender)
-    {
-        try
+        switch (message)
         {
-            return await _topics.RouteAsync(route, name, command.Message, sender.Equals(_deadLetters) ? null : sender).ConfigureAwait(false);
-        }
-        catch (Exception failure)
-        {
-            _topics.Peer.Extension.Limits.WarnOf($"mediator {failure.GetType()}", $"A {command.Message?.GetType()} for '{name}' is a dead letter: {failure.Message}");
-            _deadLetters.Tell(new DeadLetter(command, sender, _self), sender);
-            return null;
+            case Subscribe subscribe:
+                var request = _topics.Handle.Subscription(RegistrationOf(subscribe.Topic, subscribe.Group), subscribe.Ref);
+                _topics.Actor.Tell(new TopicHost.AcknowledgedRequest(request, new SubscribeAck(subscribe), sender, Self));
+                _original.Tell(subscribe, ActorRefs.Nobody);
+                break;
+            case Unsubscribe unsubscribe:
+                _original.Tell(unsubscribe, ActorRefs.Nobody);
+                _ = _topics.RemoveAsync(RegistrationOf(unsubscribe.Topic, unsubscribe.Group), unsubscribe.Ref)
+                    .PipeTo(sender, Self, success: () => new UnsubscribeAck(unsubscribe));
+                break;
+            case Put { Ref.Path.Address.HasGlobalScope: true } put:
+                _log.Warning("A registered actor must be local: {Actor}", put.Ref);
+                break;
+            case Put put:
+                _original.Tell(put);
+                Register(PathOf(put.Ref), put.Ref);
+                break;
+            case Remove remove:
+                _original.Tell(remove);
+                Unregister(remove.Path);
+                break;
+            case Terminated { ActorRef: var gone } when gone.Equals(_topics.Peer.Actor):
+                Context.Stop(Self);
+                break;
+            case Terminated { ActorRef: var gone }:
+                if (gone.Equals(_put.GetValueOrDefault(PathOf(gone))))
+                    _put.Remove(PathOf(gone));
+                break;
+            case GetTopics:
+                _ = ListTopicsAsync().PipeTo(sender, Self);
+                break;
+            case CountSubscribers count:
+                _ = CountAsync(count.Topic).PipeTo(sender, Self);
+                break;
+            case TopicsHandle.DrainMediator:
+                sender.Tell(Akka.Done.Instance);
+                break;
+            default:
+                Unhandled(message);
+                break;
         }
     }
 
-    private void Await(Task routing)
+    private void Register(string path, IActorRef actor)
     {
-        _open.Enqueue(routing);
-        while (_open.TryPeek(out var oldest) && oldest.IsCompleted)
-            _open.Dequeue();
+        if (!actor.Equals(_put.GetValueOrDefault(path)))
+            Unregister(path);
 
-        if (_open.Count >= Math.Min(MaxOpen, _topics.Peer.Settings.Publish.MaxWaiting) && _open.Count > 0)
-            ActorTaskScheduler.RunTask(() => _open.ElementAt(_open.Count / 2));
+        _topics.Register(path, _put[path] = Context.Watch(actor));
     }
 
-    private async Task<CurrentTopics> ListTopicsAsync() =>
-        new((await _topics.ListenersAsync(new ListListeners(Topic: null)).ConfigureAwait(false))
-        .Select(each => each.Registration).Where(each => each.Kind is RegistrationKind.Topic or RegistrationKind.Queue).Select(each => each.Name).ToImmutableHashSet());
+    private void Unregister(string path)
+    {
+        if (_put.Remove(path, out var removed))
+            _ = _topics.UnregisterAsync(path, Context.Unwatch(removed));
+    }
 
-    /// <summary>Akka.NET counts only the subscribers of this node.</summary>
+    private async Task<CurrentTopics> ListTopicsAsync()
+    {
+        var which = new ListListeners(Topic: null, IsOfThisNode: _routes.IsOutsideCluster);
+        var registrations = (await _topics.ListenersAsync(which).ConfigureAwait(false)).Select(each => each.Registration);
+        return new(registrations.Where(each => each.Kind is RegistrationKind.Topic or RegistrationKind.Queue)
+            .Select(each => each.Name).ToImmutableHashSet());
+    }
+
+    /// <summary>Akka.NET counts only the subscribers of this node, and none in groups.</summary>
     private async Task<int> CountAsync(string topic) =>
-        (await _topics.SubscribersAsync(topic).ConfigureAwait(false)).Where(each => each.Peer == _topics.Peer.Id).Sum(each => each.Count);
+        (await _topics.ListenersAsync(new ListListeners(Topic: null, IsOfThisNode: true)).ConfigureAwait(false))
+        .Where(each => each.Registration == RegistrationOf(topic, group: null)).Sum(each => each.Count);
 
     private sealed record Start : INoSerializationVerificationNeeded;
 }

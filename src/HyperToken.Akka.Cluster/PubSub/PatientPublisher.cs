@@ -5,8 +5,8 @@ namespace HyperToken.Clustering;
 
 /// <summary>Carries out <see cref="PublishWithAck"/>: it holds an object until its topic has a subscriber, and tells the sender the outcome.</summary>
 /// <param name="maxWaiting">The most objects that may wait for one topic.</param>
-/// <param name="route">Sends an object if somebody listens. Returns the number of nodes that get it, or null if it cannot be sent at all.</param>
-internal sealed class PatientPublisher(int maxWaiting, Func<PublishWithAck, IActorRef, Task<int?>> route)
+/// <param name="routes">Sends the objects.</param>
+internal sealed class PatientPublisher(int maxWaiting, MediatorRoutes routes)
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(100);
 
@@ -14,9 +14,9 @@ internal sealed class PatientPublisher(int maxWaiting, Func<PublishWithAck, IAct
     private readonly Dictionary<(string Topic, bool IsForGroups), List<Waiting>> _waiting = [];
 
     /// <summary>The task ends when the object is on its way, or has begun to wait.</summary>
-    public async Task PublishAsync(PublishWithAck publish, IActorRef sender)
+    public async Task PublishAsync(MediatorCommand command)
     {
-        var waiting = new Waiting(publish, sender, Environment.TickCount64);
+        var waiting = new Waiting(command, Environment.TickCount64);
         if (TryJoinQueue(waiting) || await TrySendAsync(waiting).ConfigureAwait(false))
             return;
 
@@ -36,14 +36,23 @@ internal sealed class PatientPublisher(int maxWaiting, Func<PublishWithAck, IAct
         }
     }
 
-    /// <summary>Returns false if nobody listens.</summary>
+    /// <summary>Returns false if the object has to wait.</summary>
     private async Task<bool> TrySendAsync(Waiting waiting)
     {
-        var receivers = await route(waiting.Publish, waiting.Sender).ConfigureAwait(false);
-        if (receivers != 0)
-            waiting.Answer(receivers is null ? PublishFailReason.MediatorShuttingDown : null);
+        var outcome = await routes.TrySendAsync(waiting.Command).ConfigureAwait(false);
+        if (outcome is SendOutcome.NobodyListens or SendOutcome.Busy)
+            return false;
 
-        return receivers != 0;
+        Finish(waiting, outcome);
+        return true;
+    }
+
+    private void Finish(Waiting waiting, SendOutcome outcome)
+    {
+        var reason = outcome == SendOutcome.Stopped ? PublishFailReason.MediatorShuttingDown : PublishFailReason.Timeout;
+        object answer = outcome == SendOutcome.Sent ? new PublishSucceeded(waiting.Publish) : new PublishFailed(waiting.Publish, reason);
+        waiting.Command.Sender.Tell(answer, ActorRefs.NoSender);
+        routes.Report(waiting.Command, outcome);
     }
 
     private async Task WorkOffAsync((string, bool) key, List<Waiting> queue)
@@ -75,20 +84,17 @@ internal sealed class PatientPublisher(int maxWaiting, Func<PublishWithAck, IAct
         var failed = queue.Where((each, index) => each.IsOverdue || index < queue.Count - maxWaiting).ToHashSet();
         queue.RemoveAll(failed.Contains);
         foreach (var each in failed)
-            each.Answer(PublishFailReason.Timeout);
+            Finish(each, SendOutcome.NobodyListens);
     }
 
-    private sealed class Waiting(PublishWithAck publish, IActorRef sender, long since)
+    private sealed class Waiting(MediatorCommand command, long since)
     {
-        public PublishWithAck Publish => publish;
+        public MediatorCommand Command => command;
 
-        public IActorRef Sender => sender;
+        public PublishWithAck Publish => (PublishWithAck)command.Original;
 
-        public (string, bool) Key => (publish.Topic, publish.SendOneMessageToEachGroup);
+        public (string, bool) Key => (Publish.Topic, Publish.SendOneMessageToEachGroup);
 
-        public bool IsOverdue => Environment.TickCount64 - since > publish.Timeout.TotalMilliseconds;
-
-        public void Answer(PublishFailReason? failure) =>
-            sender.Tell(failure is { } reason ? new PublishFailed(publish, reason) : new PublishSucceeded(publish), ActorRefs.NoSender);
+        public bool IsOverdue => Environment.TickCount64 - since > Publish.Timeout.TotalMilliseconds;
     }
 }

@@ -76,7 +76,10 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     /// <summary>The frames that fail if that hello never arrives; null once it has. Only the transport uses the list.</summary>
     public List<Frame?>? Unanswered => _unanswered;
 
-    public Contact Remote => Volatile.Read(ref _remote) ?? throw new InvalidOperationException("The other side has not said who it is.");
+    /// <summary>Null until the other side has said hello.</summary>
+    public Contact? KnownRemote => Volatile.Read(ref _remote);
+
+    public Contact Remote => KnownRemote ?? throw new InvalidOperationException("The other side has not said who it is.");
 
     public bool IsOpen => Volatile.Read(ref _closed) == 0;
 

@@ -9,7 +9,10 @@ internal interface ICluster
     string Self { get; }
 
     /// <summary>Sends a peer's actor <see cref="Overlay.Wiring.MembersChanged"/> from now on, until that stops.</summary>
-    void ReportMembersTo(IActorRef peer);
+    /// <param name="peer">The actor.</param>
+    /// <param name="linked">Lists the addresses of its neighbours.</param>
+    /// <param name="grace">How long a member that has exited still counts, while it is one of them.</param>
+    void ReportMembersTo(IActorRef peer, Func<IEnumerable<string>> linked, TimeSpan grace);
 
     /// <summary>Returns the node in a peer's address, or null.</summary>
     string? NodeIn(string peerAddress);

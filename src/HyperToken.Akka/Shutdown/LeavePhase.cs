@@ -5,25 +5,46 @@ using HyperToken.Configuration;
 
 namespace HyperToken;
 
-/// <summary>Fits the departure of peers into their phase of <see cref="CoordinatedShutdown"/>, after which Akka.NET goes on without them.</summary>
-internal static class LeavePhase
+/// <summary>A phase of <see cref="CoordinatedShutdown"/> in which peers leave. After it, Akka.NET goes on without them.</summary>
+internal sealed record LeavePhase(string Name)
 {
-    public const string Name = CoordinatedShutdown.PhaseServiceStop;
+    public static readonly LeavePhase OfPeers = new(CoordinatedShutdown.PhaseServiceStop);
 
-    private const string TimeoutSetting = $"akka.coordinated-shutdown.phases.{Name}.timeout";
+    /// <summary>The first phase after shards and singletons have handed over, which may publish until then.</summary>
+    public static readonly LeavePhase OfMembers = new(CoordinatedShutdown.PhaseClusterExitingDone);
+
     private const string WaitSetting = "hypertoken.publish.leave-wait";
 
     /// <summary>The time kept free at the end of the phase: half to say goodbye, half to stop.</summary>
     private static readonly TimeSpan Reserve = TimeSpan.FromSeconds(2);
 
-    /// <summary>Returns the setting that makes the phase long enough for <c>publish.leave-wait</c>; nothing if phases are that long by default.</summary>
+    private string TimeoutSetting => $"akka.coordinated-shutdown.phases.{Name}.timeout";
+
+    /// <summary>Returns the longest time that a peer needs to leave.</summary>
+    public static TimeSpan TimeFor(HyperTokenSettings settings) => settings.Publish.LeaveWait + Reserve;
+
+    /// <summary>Chooses the phase for the peer of a member. Settings for earlier versions may give only the earlier one enough time.</summary>
+    public static LeavePhase ForMember(HyperTokenPeer peer)
+    {
+        var (shutdown, needed) = (CoordinatedShutdown.Get(peer.Extension.System), TimeFor(peer.Settings));
+        if (shutdown.Timeout(OfMembers.Name) >= Shorter(needed, shutdown.Timeout(OfPeers.Name)))
+            return OfMembers;
+
+        peer.Extension.Limits.WarnOf(
+            nameof(LeavePhase),
+            $"The peer will leave before shards and singletons hand over. Set {OfMembers.TimeoutSetting} to {needed.TotalSeconds} s.");
+        return OfPeers;
+    }
+
+    /// <summary>Returns the settings that make both phases long enough for <c>publish.leave-wait</c>, unless phases are by default.</summary>
     public static Config TimeoutConfigFor(Config config)
     {
         try
         {
-            var needed = HyperTokenSettings.Create(config).Publish.LeaveWait + Reserve;
+            var needed = TimeFor(HyperTokenSettings.Create(config));
+            var time = $"{(long)needed.TotalMilliseconds} ms";
             return needed > config.WithFallback(ConfigurationFactory.Default()).GetTimeSpan("akka.coordinated-shutdown.default-phase-timeout")
-                ? ConfigurationFactory.ParseString($"{TimeoutSetting} = {(long)needed.TotalMilliseconds} ms")
+                ? ConfigurationFactory.ParseString($"{OfPeers.TimeoutSetting} = {time}\n{OfMembers.TimeoutSetting} = {time}")
                 : Config.Empty;
         }
         catch (HyperTokenConfigurationException)
@@ -34,7 +55,7 @@ internal static class LeavePhase
     }
 
     /// <summary>Lets a peer leave, and stops it before the phase ends if its neighbours do not answer, as when the cluster has downed its node.</summary>
-    public static async Task LeaveAsync(HyperTokenPeer peer)
+    public async Task LeaveAsync(HyperTokenPeer peer)
     {
         var (system, clock) = (peer.Extension.System, peer.Extension.Clock);
         var log = Logging.GetLogger(system, typeof(LeavePhase));

@@ -76,14 +76,15 @@ public sealed partial class HyperTokenTopics
         await (await PublishQuestionAsync<T>(topic, question, limit).ConfigureAwait(false)).All.ConfigureAwait(false);
 
     /// <summary>Sends an object only to the nodes that listen. The task ends with their number, unless it may end early.</summary>
-    internal Task<int> RouteAsync(TopicRoute route, string name, object message, IActorRef? sender, bool mayEndEarly = false)
+    internal Task<int> RouteAsync(
+        TopicRoute route, string name, object message, IActorRef? sender, bool mayEndEarly = false, RoutePart? part = null)
     {
-        if (route is TopicRoute.Topic or TopicRoute.TopicIfHeard && Handle.Overflowed.IsCompleted)
+        if (route is TopicRoute.Topic or TopicRoute.TopicIfHeard && part is null && Handle.Overflowed.IsCompleted)
             return PublishToAllAsync();
 
         using var span = MessageTraces.StartPublish(name, Peer.Id);
         var payload = Handle.Writer.Write(name, message, sender, isSelective: true);
-        return QueueAsync(new RoutedPublication(route, name, message, sender, payload) { MayEndEarly = mayEndEarly });
+        return QueueAsync(new RoutedPublication(route, name, message, sender, payload) { MayEndEarly = mayEndEarly, Part = part });
 
         async Task<int> PublishToAllAsync()
         {

@@ -13,7 +13,7 @@ namespace HyperToken.Topics;
 /// <param name="sender">The sender that they see.</param>
 /// <param name="payload">The object for other nodes.</param>
 internal sealed class RoutedPublication(TopicRoute route, string name, object message, IActorRef? sender, ReadOnlyMemory<byte> payload)
-    : Publication<int>(TopicMessage.MessageType, payload)
+    : Publication<int>(TopicMessage.MessageType, payload), INoSerializationVerificationNeeded
 {
     private bool _isAdmitted;
 
@@ -23,7 +23,11 @@ internal sealed class RoutedPublication(TopicRoute route, string name, object me
     /// <summary>Its broadcast, if the caller needs one whoever listens.</summary>
     public Publication? Broadcast { get; init; }
 
-    public RoutedObject Routed => new(route, name, Payload, _isAdmitted ? HostRef.None : Own, IsBroadcastAnyway: Broadcast is not null);
+    /// <inheritdoc cref="RoutedObject.Part"/>
+    public RoutePart? Part { get; init; }
+
+    public RoutedObject Routed =>
+        new(route, name, Payload, _isAdmitted ? HostRef.None : Own, IsBroadcastAnyway: Broadcast is not null) { Part = Part };
 
     private HostRef Own => new(new OwnObject(name, message, sender, Payload));
 

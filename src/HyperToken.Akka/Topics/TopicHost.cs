@@ -122,6 +122,9 @@ internal sealed class TopicHost : ComponentHost
                 _feeders.OnStopped(stopped);
                 _slow.OnStopped(stopped);
                 return true;
+            case RoutedPublication { Part.IsThisNode: true } forThisNode:
+                Route(forThisNode, now);
+                return true;
             case AcknowledgedRequest acknowledged:
                 Handle(acknowledged.Request, now);
                 acknowledged.Receiver.Tell(acknowledged.Acknowledgement, acknowledged.Sender);

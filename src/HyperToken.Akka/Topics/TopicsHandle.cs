@@ -27,6 +27,9 @@ internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicRe
 
     public required SlowSubscribers Slow { get; init; }
 
+    /// <summary>An actor whose mailbox may hold objects that were published; null if the node has none.</summary>
+    public IActorRef? Mediator { get; set; }
+
     /// <summary>
     /// Whether strangers cannot be linked to a peer: it has no key for links over a network, or a secret or a cluster around it.
     /// </summary>
@@ -51,6 +54,9 @@ internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicRe
     }
 
     public void Tell(TopicRequest request) => Actor.Tell(new NodeMessage(request), ActorRefs.Nobody);
+
+    /// <summary>Answered by the <see cref="Mediator"/> when the topics have all objects that it was told before.</summary>
+    internal sealed record DrainMediator : INoSerializationVerificationNeeded;
 }
 
 /// <summary>The sums of a peer's topics since their start.</summary>

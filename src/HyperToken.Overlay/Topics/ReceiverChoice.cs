@@ -12,18 +12,35 @@ internal sealed class ReceiverChoice(TopicContext context, SessionTable sessions
     public delegate bool DeliverHere(Registration to, bool isForAll);
 
     /// <summary>Returns the number of nodes that get the message, this one included.</summary>
-    public int Send(TopicRoute route, string name, ReadOnlyMemory<byte> payload, DeliverHere deliverHere)
+    public int Send(RoutedObject routed, DeliverHere deliverHere) => RegistrationsOf(routed.Route, routed.Name).Sum(to =>
     {
-        var listeners = route is TopicRoute.OneOfEachQueue or TopicRoute.AllOfEachQueue
-            ? registry.SubscribersOf(name).Select(each => each.Registration).Where(each => each.Kind == RegistrationKind.Queue).Distinct()
-            : [new Registration(RegistrationKind.Actor, name)];
-        return listeners.Sum(to => route switch
+        var route = routed.Route != TopicRoute.OwnActorOrAll ? routed.Route
+            : registry.Find(context.Self, to) is null ? TopicRoute.AllActors
+            : TopicRoute.OwnActorOrOne;
+        var (isForHere, isForOthers) = (routed.Part?.IsThisNode != false, routed.Part?.IsThisNode != true);
+        if (routed.Part?.Served.Contains(to) == true)
+            return 0;
+        if (route is TopicRoute.AllActors or TopicRoute.AllOfEachQueue or TopicRoute.OtherNodesActors)
         {
-            TopicRoute.OtherNodesActors => SendToOthers(to, payload),
-            TopicRoute.AllActors or TopicRoute.AllOfEachQueue => SendToOthers(to, payload) + (deliverHere(to, isForAll: true) ? 1 : 0),
-            _ => SendToOne(to, payload, prefersOwn: route == TopicRoute.OwnActorOrOne, deliverHere) ? 1 : 0,
-        });
-    }
+            return (isForOthers ? SendToOthers(to, routed.Payload) : 0)
+                + (isForHere && route != TopicRoute.OtherNodesActors && deliverHere(to, isForAll: true) ? 1 : 0);
+        }
+
+        var isSent = isForOthers
+            ? SendToOne(to, routed.Payload, prefersOwn: route == TopicRoute.OwnActorOrOne, deliverHere)
+            : deliverHere(to, isForAll: false) && routed.Part!.Served.Add(to);
+        return isSent ? 1 : 0;
+    });
+
+    /// <summary>Whether a receiver on another node misses an object that stays on this one.</summary>
+    public bool IsWantedElsewhere(TopicRoute route, string name) => route switch
+    {
+        TopicRoute.Topic or TopicRoute.TopicIfHeard => registry.ReceiversOf(name) is { Nodes.Length: > 0 } or { NeedsBroadcast: true },
+        TopicRoute.AllActors or TopicRoute.AllOfEachQueue or TopicRoute.OtherNodesActors =>
+            RegistrationsOf(route, name).Any(to => registry.Like(to.Kind, to.Name, to.Label).Any(each => each.Node != context.Self)),
+        _ => RegistrationsOf(route, name)
+            .Any(to => registry.Find(context.Self, to) is null && registry.Like(to.Kind, to.Name, to.Label).Any()),
+    };
 
     /// <summary>Sends a message to the nodes with a registration in turn. Returns false if there is none.</summary>
     public bool SendToOne(Registration to, ReadOnlyMemory<byte> payload, bool prefersOwn, DeliverHere deliverHere)
@@ -42,6 +59,11 @@ internal sealed class ReceiverChoice(TopicContext context, SessionTable sessions
 
     private static byte[] ItemOf(Registration to, ReadOnlyMemory<byte> payload, bool isForAll) =>
         new SessionItem { Sent = new SentMessage { To = to.ToMessage(), IsForAll = isForAll, Message = UnsafeByteOperations.UnsafeWrap(payload) } }.ToByteArray();
+
+    private IEnumerable<Registration> RegistrationsOf(TopicRoute route, string name) =>
+        route is TopicRoute.OneOfEachQueue or TopicRoute.AllOfEachQueue
+            ? registry.SubscribersOf(name).Select(each => each.Registration).Where(each => each.Kind == RegistrationKind.Queue).Distinct()
+            : [new Registration(RegistrationKind.Actor, name)];
 
     private int SendToOthers(Registration to, ReadOnlyMemory<byte> payload)
     {
@@ -62,6 +84,7 @@ internal enum TopicRoute
     TopicIfHeard,
     OneActor,
     OwnActorOrOne,
+    OwnActorOrAll,
     AllActors,
     OtherNodesActors,
     OneOfEachQueue,

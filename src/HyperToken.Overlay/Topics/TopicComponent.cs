@@ -96,19 +96,27 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     }
 
     /// <summary>
-    /// Sends an object only to the nodes that listen. Call it only while <see cref="KnowsListeners"/> and <see cref="HasRoom"/> hold.
+    /// Sends an object only to the nodes that listen. Unless it is only for this node, call it while <see cref="KnowsListeners"/>
+    /// and <see cref="HasRoom"/> hold.
     /// </summary>
     /// <returns>The number of nodes that get it, this one included, and its broadcast if the host has to pass one to the peer.</returns>
     public (int Nodes, BroadcastObject? Broadcast) Route(RoutedObject routed, Instant now)
     {
         (_context.Now, _advanceAt) = (now, Instant.Zero);
+        if (routed.Part?.Obstacle is { } obstacle && _router.IsWantedElsewhere(routed.Route, routed.Name))
+            _context.Drop(1, nameof(RoutePart.Obstacle), obstacle);
+        if (routed.Part is { IsThisNode: false, Obstacle: not null })
+            return (0, null);
         if (routed.Route is not (TopicRoute.Topic or TopicRoute.TopicIfHeard))
             return (Send(routed), null);
-        if (routed.Route == TopicRoute.TopicIfHeard && !_router.IsHeard(routed.Name))
+        if (routed.Part is { IsThisNode: true })
+            return (DeliverOwn(routed, _subscribers.Of(routed.Name, isAtOnce: null)) ? 1 : 0, null);
+        if (routed is { Route: TopicRoute.TopicIfHeard, Part: null } && !_router.IsHeard(routed.Name))
             return (0, null);
 
         var (others, needsBroadcast) = _router.Publish(routed.Name, routed.Payload, routed.IsBroadcastAnyway);
-        var isHeardHere = routed.Object != HostRef.None && DeliverOwn(routed, _subscribers.Of(routed.Name, isAtOnce: null));
+        var isHeardHere = routed.Object != HostRef.None && routed.Part is null
+            && DeliverOwn(routed, _subscribers.Of(routed.Name, isAtOnce: null));
         return (others + (isHeardHere || needsBroadcast ? 1 : 0), needsBroadcast ? BroadcastOf(routed.Payload) : null);
     }
 
@@ -151,7 +159,7 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     }
 
     private int Send(RoutedObject routed) =>
-        _router.Send(routed.Route, routed.Name, routed.Payload, (to, isForAll) => DeliverOwn(routed, _subscribers.Under(to, isForAll)));
+        _router.Send(routed, (to, isForAll) => DeliverOwn(routed, _subscribers.Under(to, isForAll)));
 
     private bool DeliverOwn(RoutedObject routed, ReadOnlySpan<HostRef> receivers)
     {
@@ -280,12 +288,3 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
         }
     }
 }
-
-/// <summary>An object of this node that goes only to the nodes that listen.</summary>
-/// <param name="Route">Chooses its receivers.</param>
-/// <param name="Name">The topic, or the name of the actors.</param>
-/// <param name="Payload">The object for other nodes.</param>
-/// <param name="Object">The object for this node's subscribers, or none if they have it already.</param>
-/// <param name="IsBroadcastAnyway">Whether the caller needs a broadcast even if no log listens.</param>
-internal readonly record struct RoutedObject(
-    TopicRoute Route, string Name, ReadOnlyMemory<byte> Payload, HostRef Object, bool IsBroadcastAnyway);

@@ -153,7 +153,10 @@ internal sealed class TopicRouter : ISessionHandler
     public bool IsHeard(string topic) => Registry.SubscribersOf(topic).Any(each => each.Registration.Kind != RegistrationKind.Queue);
 
     /// <inheritdoc cref="ReceiverChoice.Send"/>
-    public int Send(TopicRoute route, string name, ReadOnlyMemory<byte> payload, ReceiverChoice.DeliverHere deliverHere) => _receivers.Send(route, name, payload, deliverHere);
+    public int Send(RoutedObject routed, ReceiverChoice.DeliverHere deliverHere) => _receivers.Send(routed, deliverHere);
+
+    /// <inheritdoc cref="ReceiverChoice.IsWantedElsewhere"/>
+    public bool IsWantedElsewhere(TopicRoute route, string name) => _receivers.IsWantedElsewhere(route, name);
 
     /// <summary>Asks for the acknowledgements that would otherwise wait a moment.</summary>
     public void Hurry()

@@ -52,7 +52,7 @@ internal sealed record AddSubscriber(Registration To, HostRef Subscriber) : Topi
     public bool IsOrdered { get; init; }
 
     /// <summary>Subscribers of topics and patterns do not start the router. They wait until a publisher greets their node.</summary>
-    public bool StartsRouter { get; init; } = To.Kind is not (RegistrationKind.Topic or RegistrationKind.Pattern or RegistrationKind.Named);
+    public bool StartsRouter => To.Kind is not (RegistrationKind.Topic or RegistrationKind.Pattern or RegistrationKind.Named);
 }
 
 /// <summary>Answered when nothing more will come. A member of a group first has a moment to confirm its messages.</summary>

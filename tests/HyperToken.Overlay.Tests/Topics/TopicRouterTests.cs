@@ -131,7 +131,9 @@ public sealed class TopicRouterTests
 
         nodes[1].Do(router => (leavesWithItsNode ? router.Leave : (Action)(() => router.Register(Worker, 0)))());
         for (var number = 0; number < 4; number++)
-            nodes[0].Do(router => router.Send(TopicRoute.OneActor, Worker.Name, RouterNode.PayloadOf("worker", $"{number}"), static (_, _) => false));
+            nodes[0].Do(router => router.Send(
+                new RoutedObject(TopicRoute.OneActor, Worker.Name, RouterNode.PayloadOf("worker", $"{number}"), default, false),
+                static (_, _) => false));
 
         network.Run(5);
         Assert.Equal(["0", "1", "2", "3"], nodes[2].Heard.Order());

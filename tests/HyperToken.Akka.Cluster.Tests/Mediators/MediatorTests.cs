@@ -5,7 +5,7 @@ using Akka.Cluster.Tools.PublishSubscribe;
 using Akka.Cluster.Tools.PublishSubscribe.Internal;
 using Akka.Event;
 
-namespace HyperToken.Clustering.Tests;
+namespace HyperToken.Clustering.Tests.Mediators;
 
 /// <summary>Runs one script against Akka.NET's mediator, against ours, and against the pairs that meet while a cluster moves.</summary>
 public sealed class MediatorTests
@@ -39,10 +39,12 @@ public sealed class MediatorTests
         await CheckWaitingAsync(other, one);
     }
 
-    [Fact]
-    public async Task A_burst_should_wait_in_the_mailbox_and_arrive_in_order()
+    [Theory]
+    [InlineData(1024)]
+    [InlineData(8)]
+    public async Task A_burst_should_wait_in_the_mailbox_and_arrive_in_order(int maxWaiting)
     {
-        await using var one = await Node.StartAsync("off", seed: null);
+        await using var one = await Node.StartAsync("off", seed: null, $"hypertoken.publish.max-waiting = {maxWaiting}");
         await using var other = await Node.StartAsync("off", one);
         await other.AskAsync(new Subscribe("news", other.Listener));
         var padding = new string('x', 2000);

@@ -1,0 +1,126 @@
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Cluster.Tools.PublishSubscribe;
+using Akka.Event;
+using HyperToken.Overlay.Topics;
+using HyperToken.Storage;
+using HyperToken.Topics;
+
+namespace HyperToken.Clustering;
+
+/// <summary>
+/// Gets the mediator's objects to their receivers. As with Akka.NET's mediator, those on this node depend on no serializer and on no other
+/// node. Any thread may call it.
+/// </summary>
+internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubSettings settings, IActorRef mediator)
+{
+    /// <summary>The most objects that wait for the node to find the others. Further ones wait in the mediator's mailbox.</summary>
+    private const int MaxEarly = 16_384;
+
+    private readonly ActorSystem _system = topics.Peer.Extension.System;
+
+    /// <summary>Whether the node has yet to hear who listens elsewhere. Meanwhile each call must end before the next begins.</summary>
+    public bool IsEarly => topics.Handle.Queue.IsPaused;
+
+    /// <summary>Whether the node is in no cluster, and so knows all its listeners.</summary>
+    public bool IsOutsideCluster => Cluster.Get(_system).State.Members.IsEmpty;
+
+    /// <summary>Sends an object, and reports a dead letter if nobody gets it.</summary>
+    public async Task SendAsync(MediatorCommand command) => Report(command, await TrySendAsync(command).ConfigureAwait(false));
+
+    public Task<SendOutcome> TrySendAsync(MediatorCommand command) =>
+        string.IsNullOrEmpty(command.Name) || command.Original.Message is null ? Task.FromResult(SendOutcome.NobodyListens)
+        : IsEarly ? SendEarlyAsync(command)
+        : OutcomeOfAsync(command, RouteAsync(command, part: null));
+
+    public void Report(MediatorCommand command, SendOutcome outcome)
+    {
+        if (outcome != SendOutcome.Sent && (outcome != SendOutcome.NobodyListens || settings.SendToDeadLettersWhenNoSubscribers))
+            _system.DeadLetters.Tell(new DeadLetter(command.Original, command.Sender, mediator), command.Sender);
+    }
+
+    /// <summary>This node's receivers get the object now, and those of other nodes when they are known.</summary>
+    private async Task<SendOutcome> SendEarlyAsync(MediatorCommand command)
+    {
+        var part = new RoutePart(IsThisNode: true);
+        var publication = ForThisNode(command, part);
+        topics.Actor.Tell(publication, ActorRefs.NoSender);
+        var here = await OutcomeOfAsync(command, publication.Task.WaitAsync(topics.Peer.Stopped)).ConfigureAwait(false);
+
+        // Its publisher tries again.
+        if (here != SendOutcome.Sent && command.Original is PublishWithAck)
+            return here;
+
+        // A node without seed nodes may never join, as in a test.
+        var isSettled = here == SendOutcome.Sent || (IsOutsideCluster && Cluster.Get(_system).Settings.SeedNodes.IsEmpty);
+        var rest = SendRestAsync(command, part with { IsThisNode = false }, isSettled);
+        if (topics.Handle.Queue.Count >= MaxEarly)
+            await rest.ConfigureAwait(false);
+
+        return isSettled ? here : SendOutcome.Sent;
+    }
+
+    private async Task SendRestAsync(MediatorCommand command, RoutePart others, bool isSettled)
+    {
+        var outcome = await OutcomeOfAsync(command, RouteAsync(command, others)).ConfigureAwait(false);
+        if (!isSettled)
+            Report(command, outcome);
+    }
+
+    private async Task<int> RouteAsync(MediatorCommand command, RoutePart? part)
+    {
+        try
+        {
+            return await topics.RouteAsync(command.Route, command.Name, command.Original.Message, SenderOf(command), part: part)
+                .ConfigureAwait(false);
+        }
+        catch (Exception unsendable) when (unsendable is not (PeerBusyException or PeerUnavailableException or LogFileException))
+        {
+            var cause = $"A {command.Original.Message.GetType()} for '{command.Name}' cannot leave this node: {unsendable.Message}";
+            var publication = ForThisNode(command, (part ?? new RoutePart(IsThisNode: true)) with { Obstacle = cause });
+            topics.Handle.Queue.Add(publication);
+            return await publication.Task.ConfigureAwait(false);
+        }
+    }
+
+    private async Task<SendOutcome> OutcomeOfAsync(MediatorCommand command, Task<int> routing)
+    {
+        try
+        {
+            return await routing.ConfigureAwait(false) > 0 ? SendOutcome.Sent : SendOutcome.NobodyListens;
+        }
+        catch (Exception failure) when (failure is PeerUnavailableException or OperationCanceledException)
+        {
+            return SendOutcome.Stopped;
+        }
+        catch (Exception failure) when (failure is PeerBusyException or LogFileException)
+        {
+            topics.Peer.Extension.Limits.WarnOf($"mediator {failure.GetType()}", $"An object for '{command.Name}': {failure.Message}");
+            return failure is PeerBusyException ? SendOutcome.Busy : SendOutcome.Sent;
+        }
+    }
+
+    /// <summary>Handlers read the topic and the id from the payload, so it needs no content.</summary>
+    private RoutedPublication ForThisNode(MediatorCommand command, RoutePart part)
+    {
+        var payload = topics.Handle.Writer.Write(command.Name, Array.Empty<byte>(), sender: null, isSelective: true);
+        return new RoutedPublication(command.Route, command.Name, command.Original.Message, SenderOf(command), payload) { Part = part };
+    }
+
+    private IActorRef? SenderOf(MediatorCommand command) => command.Sender.Equals(_system.DeadLetters) ? null : command.Sender;
+}
+
+/// <summary>A message for the mediator that carries an object.</summary>
+/// <param name="Original">The message.</param>
+/// <param name="Route">Who gets the object.</param>
+/// <param name="Name">The topic or the path.</param>
+/// <param name="Sender">The sender of the message.</param>
+internal sealed record MediatorCommand(IWrappedMessage Original, TopicRoute Route, string Name, IActorRef Sender);
+
+internal enum SendOutcome
+{
+    Sent,
+    NobodyListens,
+    Busy,
+    Stopped,
+}

@@ -1,0 +1,95 @@
+using Akka;
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Cluster.Tools.PublishSubscribe;
+
+namespace HyperToken.Clustering.Tests;
+
+/// <summary>Shards and singletons hand over late in a shutdown, so a member's peer works until the member has exited.</summary>
+public sealed class ExitTests
+{
+    private static readonly string[] Phases =
+    [
+        CoordinatedShutdown.PhaseBeforeServiceUnbind,
+        CoordinatedShutdown.PhaseServiceUnbind,
+        CoordinatedShutdown.PhaseServiceRequestsDone,
+        CoordinatedShutdown.PhaseServiceStop,
+        CoordinatedShutdown.PhaseBeforeClusterShutdown,
+        CoordinatedShutdown.PhaseClusterShardingShutdownRegion,
+        CoordinatedShutdown.PhaseClusterLeave,
+        CoordinatedShutdown.PhaseClusterExiting,
+    ];
+
+    [Theory]
+    [InlineData(false, "")]
+    [InlineData(true, "")]
+    [InlineData(true, "hypertoken.link.cluster-port = 0")]
+    public async Task What_a_node_publishes_in_each_phase_should_arrive(bool usesMediator, string settings)
+    {
+        // So many that the last ones are still on their way when the cluster removes the node.
+        const int perPhase = 3000;
+        var config = $"{settings}\nakka.cluster.leader-actions-interval = 10 ms";
+        await using var staying = await ClusterNode.StartAsync(config: config);
+        await using var leaving = await ClusterNode.StartAsync(staying, config: config);
+        await ClusterNode.UntilLinkedAsync([staying, leaving]);
+        var (shutdown, mediator) = (CoordinatedShutdown.Get(leaving.System), HyperTokenPubSub.Get(leaving.System).Mediator);
+        foreach (var phase in Phases)
+        {
+            shutdown.AddTask(phase, "publish", async () =>
+            {
+                if (phase == CoordinatedShutdown.PhaseClusterExiting)
+                    await Patience.UntilAsync(() => Cluster.Get(leaving.System).SelfMember.Status == MemberStatus.Exiting, "it exits");
+
+                for (var i = 0; i < perPhase; i++)
+                {
+                    if (usesMediator)
+                        mediator.Tell(new Publish("topic", $"{phase} {i}"));
+                    else
+                        await leaving.PublishAsync($"{phase} {i}");
+                }
+
+                return Done.Instance;
+            });
+        }
+
+        await shutdown.Run(CoordinatedShutdown.ClrExitReason.Instance).WaitAsync(Patience.Limit);
+
+        await Patience.UntilAsync(() => staying.Heard.Count >= Phases.Length * perPhase, "everything has arrived");
+        Assert.Equal(Phases.SelectMany(phase => Enumerable.Range(0, perPhase).Select(i => $"{phase} {i}")), staying.Heard.Cast<string>());
+        Assert.DoesNotContain(leaving.Log.Warnings, warning => warning.Contains("timed out", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task The_mediator_should_stop_with_its_peer_and_fail_what_waits_for_a_subscriber()
+    {
+        await using var node = await ClusterNode.StartAsync();
+        var mediator = HyperTokenPubSub.Get(node.System).Mediator;
+        var waiting = mediator.Ask<PublishFailed>(new PublishWithAck("nobody's", "lost", Patience.Limit), Patience.Limit);
+        await mediator.Ask(GetTopics.Instance, Patience.Limit);
+
+        await node.Peer.DisposeAsync();
+
+        Assert.Equal(PublishFailReason.MediatorShuttingDown, (await waiting).Reason);
+        await mediator.WatchAsync().WaitAsync(Patience.Limit);
+    }
+
+    [Fact]
+    public async Task A_node_that_has_given_only_the_earlier_phase_time_for_its_leave_wait_should_leave_in_that()
+    {
+        await using var other = await ClusterNode.StartAsync();
+        await using var node = await ClusterNode.StartAsync(
+            other, config: "hypertoken.publish.leave-wait = 20 s, akka.coordinated-shutdown.phases.service-stop.timeout = 22 s");
+        await ClusterNode.UntilLinkedAsync([other, node]);
+        var (shutdown, hasLeft) = (CoordinatedShutdown.Get(node.System), false);
+        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeClusterShutdown, "look", () =>
+        {
+            hasLeft = node.Peer.Peer.WasToldToLeave;
+            return Task.FromResult(Done.Instance);
+        });
+
+        await node.Log.SaysAsync("Set akka.coordinated-shutdown.phases.cluster-exiting-done.timeout to 22 s");
+        await shutdown.Run(CoordinatedShutdown.ClrExitReason.Instance).WaitAsync(Patience.Limit);
+
+        Assert.True(hasLeft);
+    }
+}
