@@ -19,7 +19,8 @@ internal static class MemberAddress
         Address.TryParse(address[(address.IndexOf('#', StringComparison.Ordinal) + 1)..], out var node) && node.Host is not null ? node : null;
 
     /// <summary>Whether the member has left in order, so that its peer may still be sending.</summary>
-    public static bool HasExited(this ClusterEvent.MemberRemoved removed) => removed.PreviousStatus is MemberStatus.Leaving or MemberStatus.Exiting;
+    public static bool HasExited(this ClusterEvent.MemberRemoved removed) =>
+        removed.PreviousStatus is MemberStatus.Leaving or MemberStatus.Exiting;
 
     public static bool IsMember(ActorSystem system, Address node) => Cluster.Get(system).State.Members.Any(member => member.Address == node);
 }

@@ -50,8 +50,9 @@ internal sealed class RemoteListener : UntypedActor
                 break;
             case ClusterEvent.MemberRemoved removed:
                 // A node that exits sees all members go, and its peer has yet to say goodbye to them.
+                var grace = removed.HasExited() ? LeavePhase.TimeFor(_peer.Settings) : TimeSpan.Zero;
                 if (!Cluster.Get(Context.System).IsTerminated)
-                    _ = _direct!.CloseAsync(removed.Member.Address, removed.HasExited() ? LeavePhase.TimeFor(_peer.Settings) : TimeSpan.Zero);
+                    _ = _direct!.CloseAsync(removed.Member.Address, grace);
                 break;
             case Terminated:
                 Context.Stop(Self);

@@ -31,8 +31,10 @@ public sealed class HyperTokenPubSub : IExtension
         var peer = ClusterPeer.FindOrStartAsync(system, new ClusterPeerOptions { Role = role });
         var theirUse = system.HyperToken().Settings.DistributedPubSub;
         var props = Props.Create<Mediator>(peer, settings, theirUse).WithDeploy(Deploy.Local);
-        var dispatcher = system.Settings.Config.GetString("akka.cluster.pub-sub.use-dispatcher");
-        _mediator = system.SystemActorOf(string.IsNullOrEmpty(dispatcher) ? props : props.WithDispatcher(dispatcher), NameOf(system, theirUse));
+        if (system.Settings.Config.GetString("akka.cluster.pub-sub.use-dispatcher") is { Length: > 0 } dispatcher)
+            props = props.WithDispatcher(dispatcher);
+
+        _mediator = system.SystemActorOf(props, NameOf(system, theirUse));
     }
 
     /// <summary>The actor that takes <see cref="Publish"/>, <see cref="Subscribe"/>, <see cref="Send"/> and the other messages of DistributedPubSub.</summary>

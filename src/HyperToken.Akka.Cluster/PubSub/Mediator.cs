@@ -9,7 +9,6 @@ using Akka.Routing;
 using HyperToken.Components;
 using HyperToken.Configuration;
 using HyperToken.Overlay.Topics;
-using HyperToken.Overlay.Wiring;
 using HyperToken.Topics;
 
 namespace HyperToken.Clustering;
@@ -44,7 +43,7 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
             return;
         }
 
-        if (_topics is null || message is Subscribe { Ref: null } or Unsubscribe { Ref: null } or Put { Ref: null } or Remove { Path: null })
+        if (_topics is null || IsMalformed(message))
             Context.System.DeadLetters.Tell(new DeadLetter(message, Sender, Self));
         else if (use == PubSubUse.Publish && message is IDistributedPubSubMessage or GetTopics or CountSubscribers)
             _original.Forward(message);
@@ -54,6 +53,9 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
 
     private static Registration RegistrationOf(string topic, string? group) =>
         string.IsNullOrEmpty(group) ? new Registration(RegistrationKind.Topic, topic) : new Registration(RegistrationKind.Queue, topic, group);
+
+    private static bool IsMalformed(object message) =>
+        message is Subscribe { Ref: null } or Unsubscribe { Ref: null } or Put { Ref: null } or Remove { Path: null };
 
     /// <summary>An actor that another node has deployed here is known by the path that it has there.</summary>
     private static string PathOf(IActorRef actor) => DeployedPath().Replace(actor.Path.ToStringWithoutAddress(), "$1");
@@ -103,7 +105,8 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
         Publish publish => new(publish, publish.SendOneMessageToEachGroup ? GroupRoute : TopicRoute.Topic, publish.Topic, sender),
         PublishWithAck patient =>
             new(patient, patient.SendOneMessageToEachGroup ? GroupRoute : TopicRoute.TopicIfHeard, patient.Topic, sender),
-        Send { LocalAffinity: true } send => new(send, RoutesToAll ? TopicRoute.OwnActorOrAll : TopicRoute.OwnActorOrOne, send.Path, sender),
+        Send { LocalAffinity: true } send =>
+            new(send, RoutesToAll ? TopicRoute.OwnActorOrAll : TopicRoute.OwnActorOrOne, send.Path, sender),
         Send send => new(send, RoutesToAll ? TopicRoute.AllActors : TopicRoute.OneActor, send.Path, sender),
         SendToAll send => new(send, send.ExcludeSelf ? TopicRoute.OtherNodesActors : TopicRoute.AllActors, send.Path, sender),
         _ => null,

@@ -23,7 +23,9 @@ internal sealed record LeavePhase(string Name)
     /// <summary>Returns the longest time that a peer needs to leave.</summary>
     public static TimeSpan TimeFor(HyperTokenSettings settings) => settings.Publish.LeaveWait + Reserve;
 
-    /// <summary>Chooses the phase for the peer of a member. Settings for earlier versions may give only the earlier one enough time.</summary>
+    /// <summary>
+    /// Chooses the phase for the peer of a member. Settings for earlier versions may give only the earlier one enough time.
+    /// </summary>
     public static LeavePhase ForMember(HyperTokenPeer peer)
     {
         var (shutdown, needed) = (CoordinatedShutdown.Get(peer.Extension.System), TimeFor(peer.Settings));
@@ -36,7 +38,9 @@ internal sealed record LeavePhase(string Name)
         return OfPeers;
     }
 
-    /// <summary>Returns the settings that make both phases long enough for <c>publish.leave-wait</c>, unless phases are by default.</summary>
+    /// <summary>
+    /// Returns the settings that make both phases long enough for <c>publish.leave-wait</c>, unless phases are by default.
+    /// </summary>
     public static Config TimeoutConfigFor(Config config)
     {
         try

@@ -15,7 +15,9 @@ internal readonly record struct RoutedObject(
     public RoutePart? Part { get; init; }
 }
 
-/// <summary>The receivers on this node, or those on the others. An object that cannot leave yet goes to both, one after the other.</summary>
+/// <summary>
+/// The receivers on this node, or those on the others. An object that cannot leave yet goes to both, one after the other.
+/// </summary>
 internal sealed record RoutePart(bool IsThisNode)
 {
     /// <summary>The names and queues of which one receiver has the object, so that no second one gets it. Both parts share it.</summary>

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
-using Akka.Remote;
 using Akka.Routing;
 
 namespace HyperToken.Clustering.Tests.Mediators;

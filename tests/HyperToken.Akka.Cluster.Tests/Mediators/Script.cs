@@ -110,7 +110,8 @@ internal sealed class Script(int seed, int nodes)
         var isLocal = step.Payload >= Payloads.FirstLocal;
         var listening = _subscribed.Where(each => each.Topic == step.Topic && each.Flag == step.Flag).ToArray();
         var hasEmptyGroup = _everSubscribed.Any(earlier => earlier.Topic == step.Topic && earlier.Flag
-            && !listening.Any(each => each.Node == earlier.Node && Receivers.GroupOf(each.Receiver) == Receivers.GroupOf(earlier.Receiver)));
+            && !listening.Any(each => each.Node == earlier.Node
+                && Receivers.GroupOf(each.Receiver) == Receivers.GroupOf(earlier.Receiver)));
         return step switch
         {
             { Verb: Verb.Unsubscribe } => _everSubscribed.Contains(step with { Verb = Verb.Subscribe }),

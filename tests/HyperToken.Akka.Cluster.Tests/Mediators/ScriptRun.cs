@@ -70,7 +70,8 @@ internal sealed class ScriptRun : IDisposable
 
         // Akka.NET also reports a dead letter for each node whose subscribers have left, and none if Akka.Remote drops an object.
         var dead = _steps.Select((step, number) => (step, Id: $"{_name}#{number}"))
-            .Where(each => each.step.Payload < Payloads.FirstLocal && !delivered.Contains(each.Id) && _cluster.DeadLetters.ContainsKey(each.Id))
+            .Where(each => each.step.Payload < Payloads.FirstLocal && !delivered.Contains(each.Id)
+                && _cluster.DeadLetters.ContainsKey(each.Id))
             .Select(each => $"{each.Id} is a dead letter");
         var lines = heard.Select(each => each.Number == Receivers.Caller
             ? $"node {each.Node} is answered {DescribeAnswer(each.Message, listings)}"
@@ -170,7 +171,9 @@ internal sealed class ScriptRun : IDisposable
             : $"one of {Receivers.GroupOf(number)}";
 
         // A router passes on the content of an envelope, so the kind would depend on the choice.
-        var kind = step.IsChoice && Payloads.Create(step.Payload, id, sender) is Akka.Routing.RouterEnvelope ? "" : Payloads.KindOf(message);
+        var kind = step.IsChoice && Payloads.Create(step.Payload, id, sender) is Akka.Routing.RouterEnvelope
+            ? ""
+            : Payloads.KindOf(message);
         return $"{id} reaches {receiver} as {kind} from {DescribeSender(sender, node)}";
     }
 
@@ -179,7 +182,8 @@ internal sealed class ScriptRun : IDisposable
         if (sender.Path.Name == "deadLetters")
             return "nobody";
 
-        var node = Nodes.FirstOrDefault(each => ((ExtendedActorSystem)_cluster.Nodes[each]).Provider.DefaultAddress == sender.Path.Address, receiverNode);
+        var node = Nodes.FirstOrDefault(
+            each => ((ExtendedActorSystem)_cluster.Nodes[each]).Provider.DefaultAddress == sender.Path.Address, receiverNode);
         return $"{(sender.Path.Elements[0] == "temp" ? "a question" : sender.Path.Name)} of node {node}";
     }
 
@@ -188,7 +192,8 @@ internal sealed class ScriptRun : IDisposable
         if (answer is CurrentTopics current)
         {
             var empty = listings.Dequeue().EmptyTopics.Select(Topics.ElementAt);
-            return string.Join(", ", Topics.Except(empty).Where(each => current.Topics.Contains(_isOurs ? each : Uri.EscapeDataString(each))));
+            return string.Join(
+                ", ", Topics.Except(empty).Where(each => current.Topics.Contains(_isOurs ? each : Uri.EscapeDataString(each))));
         }
 
         return answer switch
