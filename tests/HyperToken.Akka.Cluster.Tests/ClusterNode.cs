@@ -22,15 +22,15 @@ internal sealed class ClusterNode : IAsyncDisposable
         {{LongTimeouts.Handshake}}
         """;
 
-    private readonly IActorRef _listener;
-
     private ClusterNode(ActorSystem system, ClusterPeer peer)
     {
         (System, Peer) = (system, peer);
-        _listener = system.ActorOf(Props.Create<Listener>(Heard));
+        Subscriber = system.ActorOf(Props.Create<Listener>(Heard));
     }
 
     public ClusterPeer Peer { get; }
+
+    public IActorRef Subscriber { get; }
 
     /// <summary>What the node's subscriber has received, in order.</summary>
     public ConcurrentQueue<object> Heard { get; } = new();
@@ -49,7 +49,7 @@ internal sealed class ClusterNode : IAsyncDisposable
         var cluster = Cluster.Get(system);
         await cluster.JoinAsync(seed?.Address ?? cluster.SelfAddress).WaitAsync(Patience.Limit);
         var node = new ClusterNode(system, await ClusterPeer.StartAsync(system, new ClusterPeerOptions { Address = address })) { Log = log };
-        await node.Peer.Topics.SubscribeAsync("topic", node._listener);
+        await node.Peer.Topics.SubscribeAsync("topic", node.Subscriber);
         return node;
     }
 

@@ -12,25 +12,10 @@ internal sealed class ReceiverChoice(TopicContext context, SessionTable sessions
     public delegate bool DeliverHere(Registration to, bool isForAll);
 
     /// <summary>Returns the number of nodes that get the message, this one included.</summary>
-    public int Send(RoutedObject routed, DeliverHere deliverHere) => RegistrationsOf(routed.Route, routed.Name).Sum(to =>
-    {
-        var route = routed.Route != TopicRoute.OwnActorOrAll ? routed.Route
-            : registry.Find(context.Self, to) is null ? TopicRoute.AllActors
-            : TopicRoute.OwnActorOrOne;
-        var (isForHere, isForOthers) = (routed.Part?.IsThisNode != false, routed.Part?.IsThisNode != true);
-        if (routed.Part?.Served.Contains(to) == true)
-            return 0;
-        if (route is TopicRoute.AllActors or TopicRoute.AllOfEachQueue or TopicRoute.OtherNodesActors)
-        {
-            return (isForOthers ? SendToOthers(to, routed.Payload) : 0)
-                + (isForHere && route != TopicRoute.OtherNodesActors && deliverHere(to, isForAll: true) ? 1 : 0);
-        }
-
-        var isSent = isForOthers
-            ? SendToOne(to, routed.Payload, prefersOwn: route == TopicRoute.OwnActorOrOne, deliverHere)
-            : deliverHere(to, isForAll: false) && routed.Part!.Served.Add(to);
-        return isSent ? 1 : 0;
-    });
+    public int Send(RoutedObject routed, DeliverHere deliverHere) =>
+        RegistrationsOf(routed.Route, routed.Name)
+            .Where(to => routed.Part?.Served.Contains(to) != true)
+            .Sum(to => SendTo(to, routed, deliverHere));
 
     /// <summary>Whether a receiver on another node misses an object that stays on this one.</summary>
     public bool IsWantedElsewhere(TopicRoute route, string name) => route switch
@@ -59,6 +44,24 @@ internal sealed class ReceiverChoice(TopicContext context, SessionTable sessions
 
     private static byte[] ItemOf(Registration to, ReadOnlyMemory<byte> payload, bool isForAll) =>
         new SessionItem { Sent = new SentMessage { To = to.ToMessage(), IsForAll = isForAll, Message = UnsafeByteOperations.UnsafeWrap(payload) } }.ToByteArray();
+
+    private int SendTo(Registration to, RoutedObject routed, DeliverHere deliverHere)
+    {
+        var (isForHere, isForOthers) = (routed.Part?.IsThisNode != false, routed.Part?.IsThisNode != true);
+        switch (routed.Route)
+        {
+            case TopicRoute.OtherNodesActors:
+            case TopicRoute.OwnActorOrAll when registry.Find(context.Self, to) is null:
+                return isForOthers ? SendToOthers(to, routed.Payload) : 0;
+            case TopicRoute.AllActors or TopicRoute.AllOfEachQueue:
+                return (isForOthers ? SendToOthers(to, routed.Payload) : 0) + (isForHere && deliverHere(to, isForAll: true) ? 1 : 0);
+            case var _ when !isForOthers:
+                return deliverHere(to, isForAll: false) && routed.Part!.Served.Add(to) ? 1 : 0;
+            default:
+                var prefersOwn = routed.Route is TopicRoute.OwnActorOrOne or TopicRoute.OwnActorOrAll;
+                return SendToOne(to, routed.Payload, prefersOwn, deliverHere) ? 1 : 0;
+        }
+    }
 
     private IEnumerable<Registration> RegistrationsOf(TopicRoute route, string name) =>
         route is TopicRoute.OneOfEachQueue or TopicRoute.AllOfEachQueue

@@ -105,19 +105,15 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
         (_context.Now, _advanceAt) = (now, Instant.Zero);
         if (routed.Part?.Obstacle is { } obstacle && _router.IsWantedElsewhere(routed.Route, routed.Name))
             _context.Drop(1, nameof(RoutePart.Obstacle), obstacle);
-        if (routed.Part is { IsThisNode: false, Obstacle: not null })
-            return (0, null);
-        if (routed.Route is not (TopicRoute.Topic or TopicRoute.TopicIfHeard))
-            return (Send(routed), null);
-        if (routed.Part is { IsThisNode: true })
-            return (DeliverOwn(routed, _subscribers.Of(routed.Name, isAtOnce: null)) ? 1 : 0, null);
-        if (routed is { Route: TopicRoute.TopicIfHeard, Part: null } && !_router.IsHeard(routed.Name))
-            return (0, null);
 
-        var (others, needsBroadcast) = _router.Publish(routed.Name, routed.Payload, routed.IsBroadcastAnyway);
-        var isHeardHere = routed.Object != HostRef.None && routed.Part is null
-            && DeliverOwn(routed, _subscribers.Of(routed.Name, isAtOnce: null));
-        return (others + (isHeardHere || needsBroadcast ? 1 : 0), needsBroadcast ? BroadcastOf(routed.Payload) : null);
+        return routed switch
+        {
+            { Part: { IsThisNode: false, Obstacle: not null } } => (0, null),
+            { Route: not (TopicRoute.Topic or TopicRoute.TopicIfHeard) } => (Send(routed), null),
+            { Part.IsThisNode: true } => (PublishHere(routed) ? 1 : 0, null),
+            { Route: TopicRoute.TopicIfHeard, Part: null } when !_router.IsHeard(routed.Name) => (0, null),
+            _ => Publish(routed),
+        };
     }
 
     public void Advance(Instant now)
@@ -157,6 +153,15 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
         if (!receivers.IsEmpty)
             _output.Deliver(message, receivers);
     }
+
+    private (int Nodes, BroadcastObject? Broadcast) Publish(RoutedObject routed)
+    {
+        var (others, needsBroadcast) = _router.Publish(routed.Name, routed.Payload, routed.IsBroadcastAnyway);
+        var isHeardHere = routed.Object != HostRef.None && routed.Part is null && PublishHere(routed);
+        return (others + (isHeardHere || needsBroadcast ? 1 : 0), needsBroadcast ? BroadcastOf(routed.Payload) : null);
+    }
+
+    private bool PublishHere(RoutedObject routed) => DeliverOwn(routed, _subscribers.Of(routed.Name, isAtOnce: null));
 
     private int Send(RoutedObject routed) =>
         _router.Send(routed, (to, isForAll) => DeliverOwn(routed, _subscribers.Under(to, isForAll)));
