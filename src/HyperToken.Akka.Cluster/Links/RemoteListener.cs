@@ -49,7 +49,10 @@ internal sealed class RemoteListener : UntypedActor
                     _direct?.ReportWithoutPort(channel.Node);
                 break;
             case ClusterEvent.MemberRemoved removed:
-                _direct!.OnRemoved(removed.Member.Address);
+                // A node that exits sees all members go, and its peer has yet to say goodbye to them.
+                var grace = removed.HasExited() ? LeavePhase.TimeFor(_peer.Settings) : TimeSpan.Zero;
+                if (!Cluster.Get(Context.System).IsTerminated)
+                    _ = _direct!.CloseAsync(removed.Member.Address, grace);
                 break;
             case Terminated:
                 Context.Stop(Self);

@@ -12,18 +12,20 @@ internal sealed class ReceiverChoice(TopicContext context, SessionTable sessions
     public delegate bool DeliverHere(Registration to, bool isForAll);
 
     /// <summary>Returns the number of nodes that get the message, this one included.</summary>
-    public int Send(TopicRoute route, string name, ReadOnlyMemory<byte> payload, DeliverHere deliverHere)
+    public int Send(RoutedObject routed, DeliverHere deliverHere) =>
+        RegistrationsOf(routed.Route, routed.Name)
+            .Where(to => routed.Part?.Served.Contains(to) != true)
+            .Sum(to => SendTo(to, routed, deliverHere));
+
+    /// <summary>Whether a receiver on another node misses an object that stays on this one.</summary>
+    public bool IsWantedElsewhere(TopicRoute route, string name) => route switch
     {
-        var listeners = route is TopicRoute.OneOfEachQueue or TopicRoute.AllOfEachQueue
-            ? registry.SubscribersOf(name).Select(each => each.Registration).Where(each => each.Kind == RegistrationKind.Queue).Distinct()
-            : [new Registration(RegistrationKind.Actor, name)];
-        return listeners.Sum(to => route switch
-        {
-            TopicRoute.OtherNodesActors => SendToOthers(to, payload),
-            TopicRoute.AllActors or TopicRoute.AllOfEachQueue => SendToOthers(to, payload) + (deliverHere(to, isForAll: true) ? 1 : 0),
-            _ => SendToOne(to, payload, prefersOwn: route == TopicRoute.OwnActorOrOne, deliverHere) ? 1 : 0,
-        });
-    }
+        TopicRoute.Topic or TopicRoute.TopicIfHeard => registry.ReceiversOf(name) is { Nodes.Length: > 0 } or { NeedsBroadcast: true },
+        TopicRoute.AllActors or TopicRoute.AllOfEachQueue or TopicRoute.OtherNodesActors =>
+            RegistrationsOf(route, name).Any(to => registry.Like(to.Kind, to.Name, to.Label).Any(each => each.Node != context.Self)),
+        _ => RegistrationsOf(route, name)
+            .Any(to => registry.Find(context.Self, to) is null && registry.Like(to.Kind, to.Name, to.Label).Any()),
+    };
 
     /// <summary>Sends a message to the nodes with a registration in turn. Returns false if there is none.</summary>
     public bool SendToOne(Registration to, ReadOnlyMemory<byte> payload, bool prefersOwn, DeliverHere deliverHere)
@@ -42,6 +44,29 @@ internal sealed class ReceiverChoice(TopicContext context, SessionTable sessions
 
     private static byte[] ItemOf(Registration to, ReadOnlyMemory<byte> payload, bool isForAll) =>
         new SessionItem { Sent = new SentMessage { To = to.ToMessage(), IsForAll = isForAll, Message = UnsafeByteOperations.UnsafeWrap(payload) } }.ToByteArray();
+
+    private int SendTo(Registration to, RoutedObject routed, DeliverHere deliverHere)
+    {
+        var (isForHere, isForOthers) = (routed.Part?.IsThisNode != false, routed.Part?.IsThisNode != true);
+        switch (routed.Route)
+        {
+            case TopicRoute.OtherNodesActors:
+            case TopicRoute.OwnActorOrAll when registry.Find(context.Self, to) is null:
+                return isForOthers ? SendToOthers(to, routed.Payload) : 0;
+            case TopicRoute.AllActors or TopicRoute.AllOfEachQueue:
+                return (isForOthers ? SendToOthers(to, routed.Payload) : 0) + (isForHere && deliverHere(to, isForAll: true) ? 1 : 0);
+            case var _ when !isForOthers:
+                return deliverHere(to, isForAll: false) && routed.Part!.Served.Add(to) ? 1 : 0;
+            default:
+                var prefersOwn = routed.Route is TopicRoute.OwnActorOrOne or TopicRoute.OwnActorOrAll;
+                return SendToOne(to, routed.Payload, prefersOwn, deliverHere) ? 1 : 0;
+        }
+    }
+
+    private IEnumerable<Registration> RegistrationsOf(TopicRoute route, string name) =>
+        route is TopicRoute.OneOfEachQueue or TopicRoute.AllOfEachQueue
+            ? registry.SubscribersOf(name).Select(each => each.Registration).Where(each => each.Kind == RegistrationKind.Queue).Distinct()
+            : [new Registration(RegistrationKind.Actor, name)];
 
     private int SendToOthers(Registration to, ReadOnlyMemory<byte> payload)
     {
@@ -62,6 +87,7 @@ internal enum TopicRoute
     TopicIfHeard,
     OneActor,
     OwnActorOrOne,
+    OwnActorOrAll,
     AllActors,
     OtherNodesActors,
     OneOfEachQueue,
