@@ -55,11 +55,11 @@ internal sealed class HyperTokenGuardian : UntypedActor
     }
 
     /// <summary>Start a peer. Answered with its actor.</summary>
-    internal sealed record StartPeer(PeerBlueprint Blueprint) : INoSerializationVerificationNeeded;
+    internal sealed record StartPeer(PeerBlueprint Blueprint) : IInternalMessage;
 
     /// <summary>Start an actor that calls a method for every event of a peer. Answered with the actor.</summary>
-    internal sealed record StartSubscriber(IActorRef Peer, Action<IPeerEvent> Handler) : INoSerializationVerificationNeeded;
+    internal sealed record StartSubscriber(IActorRef Peer, Action<IPeerEvent> Handler) : IInternalMessage;
 
     /// <summary>Start an actor that works with a peer and is restarted like one. Answered with the actor.</summary>
-    internal sealed record StartCompanion(Props Props, string Name) : INoSerializationVerificationNeeded;
+    internal sealed record StartCompanion(Props Props, string Name) : IInternalMessage;
 }

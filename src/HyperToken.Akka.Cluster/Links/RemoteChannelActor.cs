@@ -87,7 +87,7 @@ internal sealed class RemoteChannelActor : UntypedActor, IWithTimers
     private SegmentLimits LimitsWith(bool otherTakesMore) => _takesMore && otherTakesMore ? SegmentLimits.Wide : SegmentLimits.Narrow;
 
     /// <summary>Give a sign of life, and see whether the other side has.</summary>
-    private sealed class Look : INoSerializationVerificationNeeded
+    private sealed class Look : IInternalMessage
     {
         public static readonly Look Instance = new();
     }

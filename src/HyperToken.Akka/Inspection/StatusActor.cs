@@ -87,15 +87,15 @@ internal sealed class StatusActor : UntypedActor
     }
 
     /// <summary>Pass on the answers to a question.</summary>
-    internal sealed record Listen(ulong Question, Action<Answer> OnAnswer) : INoSerializationVerificationNeeded;
+    internal sealed record Listen(ulong Question, Action<Answer> OnAnswer) : IInternalMessage;
 
     /// <summary>Nobody waits for the answers to this question any more.</summary>
-    internal sealed record Forget(ulong Question) : INoSerializationVerificationNeeded;
+    internal sealed record Forget(ulong Question) : IInternalMessage;
 
     /// <summary>The answer of a peer.</summary>
     internal sealed record Answer(PeerId From, NodeStatus Status);
 
-    private sealed class Answered : INoSerializationVerificationNeeded
+    private sealed class Answered : IInternalMessage
     {
         public static readonly Answered Instance = new();
     }

@@ -317,31 +317,31 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
     }
 
     /// <summary>Open a link and send this frame over it; null asks for the link alone.</summary>
-    internal sealed record SendOverNewLink(Contact To, Frame? Frame) : INoSerializationVerificationNeeded;
+    internal sealed record SendOverNewLink(Contact To, Frame? Frame) : IInternalMessage;
 
     /// <summary>Open a link to the peer at an address. Answered with its <see cref="Contact"/>, or with a <see cref="DialException"/>.</summary>
-    internal sealed record Introduce(string Address) : INoSerializationVerificationNeeded;
+    internal sealed record Introduce(string Address) : IInternalMessage;
 
     /// <summary>Another peer has connected, and will say who it is.</summary>
     /// <param name="Channel">The stream.</param>
     /// <param name="Proven">The id it has proven; null on a stream within the process.</param>
-    internal sealed record InboundChannel(IByteChannel Channel, PeerId? Proven = null) : INoSerializationVerificationNeeded;
+    internal sealed record InboundChannel(IByteChannel Channel, PeerId? Proven = null) : IInternalMessage;
 
     /// <summary>Move the link to a peer onto this connection, which this peer has dialled.</summary>
-    internal sealed record MoveLink(IByteChannel Channel, PeerId Proven) : INoSerializationVerificationNeeded;
+    internal sealed record MoveLink(IByteChannel Channel, PeerId Proven) : IInternalMessage;
 
     /// <summary>Say goodbye over this connection and close it, because its server is about to stop.</summary>
-    internal sealed record HangUp(IByteChannel Channel) : INoSerializationVerificationNeeded;
+    internal sealed record HangUp(IByteChannel Channel) : IInternalMessage;
 
     /// <summary>Close this connection in order, because its handshake no longer counts. A peer that is still welcome can dial again.</summary>
-    internal sealed record Revoke(IByteChannel Channel) : INoSerializationVerificationNeeded;
+    internal sealed record Revoke(IByteChannel Channel) : IInternalMessage;
 
     /// <summary>Neither direction of a link runs any more.</summary>
     internal sealed record LinkEnded(StreamLink Link) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
     /// <summary>Close all links once they have sent what is queued. Then <paramref name="Waiting"/> gets <see cref="PeerRequests.Done"/>.</summary>
-    internal sealed record Drain(IActorRef Waiting) : INoSerializationVerificationNeeded;
+    internal sealed record Drain(IActorRef Waiting) : IInternalMessage;
 
     /// <summary>Look for idle links now.</summary>
-    private sealed record CloseIdle : INoSerializationVerificationNeeded;
+    private sealed record CloseIdle : IInternalMessage;
 }

@@ -34,7 +34,7 @@ internal sealed class DeadlineTimer
 }
 
 /// <summary>A deadline of a component may have come.</summary>
-internal sealed class Tick : INoSerializationVerificationNeeded
+internal sealed class Tick : IInternalMessage
 {
     public static readonly Tick Instance = new();
 

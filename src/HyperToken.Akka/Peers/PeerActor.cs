@@ -200,19 +200,19 @@ internal sealed partial class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     private RoutingStrategy Strategy => _blueprint.Memory.IsAutomatic ? RoutingStrategy.Auto : _blueprint.Memory.Strategy;
 
     /// <summary>Bytes that came over a link.</summary>
-    internal sealed record FrameArrived(ILink Link, EncodedFrame Bytes) : INoSerializationVerificationNeeded;
+    internal sealed record FrameArrived(ILink Link, EncodedFrame Bytes) : IInternalMessage;
 
     /// <summary>The frames that one read of a byte stream has brought.</summary>
-    internal sealed record FramesArrived(ILink Link, EncodedFrame[] Frames) : INoSerializationVerificationNeeded;
+    internal sealed record FramesArrived(ILink Link, EncodedFrame[] Frames) : IInternalMessage;
 
     /// <summary>The stream of packs found the link for a frame closed.</summary>
     internal sealed record SendAgain(Contact To, Frame Frame) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
     /// <summary>What came over a byte stream is no frame, or not the one that has to come first.</summary>
-    internal sealed record FrameRefused(ILink Link, FrameError Error) : INoSerializationVerificationNeeded;
+    internal sealed record FrameRefused(ILink Link, FrameError Error) : IInternalMessage;
 
     /// <summary>A component of this peer wants a frame sent.</summary>
-    internal sealed record SendFrame(Contact To, Frame Frame) : INoSerializationVerificationNeeded;
+    internal sealed record SendFrame(Contact To, Frame Frame) : IInternalMessage;
 
     /// <summary>A link is open, and its other side is known. This arrives ahead of the link's frames.</summary>
     internal sealed record LinkUp(ILink Link) : IDeadLetterSuppression, INoSerializationVerificationNeeded;

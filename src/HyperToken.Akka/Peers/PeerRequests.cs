@@ -10,16 +10,16 @@ namespace HyperToken.Peers;
 internal static class PeerRequests
 {
     /// <summary>Answered with <see cref="Done"/> when the peer can be reached.</summary>
-    internal sealed record AwaitStart : INoSerializationVerificationNeeded
+    internal sealed record AwaitStart : IInternalMessage
     {
         public static readonly AwaitStart Instance = new();
     }
 
     /// <summary>Answered with <see cref="Overlay.Peer.JoinCompleted"/>.</summary>
-    internal sealed record Join(IReadOnlyList<Contact> Seeds) : INoSerializationVerificationNeeded;
+    internal sealed record Join(IReadOnlyList<Contact> Seeds) : IInternalMessage;
 
     /// <summary>Answered with <see cref="Overlay.Peer.MaintenanceCompleted"/>.</summary>
-    internal sealed record Maintain : INoSerializationVerificationNeeded
+    internal sealed record Maintain : IInternalMessage
     {
         public static readonly Maintain Instance = new();
     }
@@ -31,47 +31,47 @@ internal static class PeerRequests
     }
 
     /// <summary>Answered with <see cref="Topics.TopicsHandle"/>.</summary>
-    internal sealed record StartTopics : INoSerializationVerificationNeeded
+    internal sealed record StartTopics : IInternalMessage
     {
         public static readonly StartTopics Instance = new();
     }
 
     /// <summary>Answered with <see cref="Overlay.Peer.SendCompleted"/>.</summary>
-    internal sealed record Send(PeerId Target, string Type, ReadOnlyMemory<byte> Payload, string? ClientId = null) : INoSerializationVerificationNeeded;
+    internal sealed record Send(PeerId Target, string Type, ReadOnlyMemory<byte> Payload, string? ClientId = null) : IInternalMessage;
 
     /// <summary>Answered with <see cref="Overlay.Peer.LookupCompleted"/>.</summary>
-    internal sealed record FindNode(PeerId Target) : INoSerializationVerificationNeeded;
+    internal sealed record FindNode(PeerId Target) : IInternalMessage;
 
     /// <summary>Answered with <see cref="Overlay.Peer.LocateCompleted"/>.</summary>
-    internal sealed record Locate(PeerId Leaf) : INoSerializationVerificationNeeded;
+    internal sealed record Locate(PeerId Leaf) : IInternalMessage;
 
     /// <summary>Answered with <see cref="Overlay.Peer.ClaimCompleted"/>.</summary>
-    internal sealed record MakeClaim(Claim Claim) : INoSerializationVerificationNeeded;
+    internal sealed record MakeClaim(Claim Claim) : IInternalMessage;
 
     /// <summary>Answered with <see cref="Overlay.Peer.ClaimCompleted"/>.</summary>
-    internal sealed record FindClaims(PeerId Key) : INoSerializationVerificationNeeded;
+    internal sealed record FindClaims(PeerId Key) : IInternalMessage;
 
     /// <summary>Answered with <see cref="Done"/>.</summary>
-    internal sealed record SwitchStrategy(RoutingStrategy Strategy) : INoSerializationVerificationNeeded;
+    internal sealed record SwitchStrategy(RoutingStrategy Strategy) : IInternalMessage;
 
     /// <summary>Answered with <see cref="PeerReport"/>.</summary>
-    internal sealed record Inspect : INoSerializationVerificationNeeded
+    internal sealed record Inspect : IInternalMessage
     {
         public static readonly Inspect Instance = new();
     }
 
     /// <summary>Answered with <see cref="Done"/> once in force.</summary>
-    internal sealed record Subscribe(IActorRef Subscriber, Interest Interest = default) : INoSerializationVerificationNeeded;
+    internal sealed record Subscribe(IActorRef Subscriber, Interest Interest = default) : IInternalMessage;
 
     /// <summary>Answered with <see cref="Done"/> once in force.</summary>
-    internal sealed record Unsubscribe(IActorRef Subscriber) : INoSerializationVerificationNeeded;
+    internal sealed record Unsubscribe(IActorRef Subscriber) : IInternalMessage;
 
     /// <summary>Says goodbye to every link, once the own last messages are acknowledged; answered with <see cref="Done"/> when that has been sent. Stopping is for the caller.</summary>
     /// <param name="Wait">The longest wait for the acknowledgements.</param>
-    internal sealed record Leave(TimeSpan Wait) : INoSerializationVerificationNeeded;
+    internal sealed record Leave(TimeSpan Wait) : IInternalMessage;
 
     /// <summary>A request is in force.</summary>
-    internal sealed record Done : INoSerializationVerificationNeeded
+    internal sealed record Done : IInternalMessage
     {
         public static readonly Done Instance = new();
     }

@@ -166,7 +166,7 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
     }
 
     /// <summary>A peer starts. Answered with its claims, <see cref="Claim"/>[].</summary>
-    internal sealed record Read(PeerId Peer) : INoSerializationVerificationNeeded;
+    internal sealed record Read(PeerId Peer) : IInternalMessage;
 
     /// <summary>One task for the disk: it writes some keys, and then reads the claims of a peer if one waits for them.</summary>
     private sealed class Job(StoredKey[] keys, PeerId? reader, IActorRef asker)
@@ -182,7 +182,7 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
 
     private sealed record Failed(Job Job, Exception Cause) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    private sealed class Retry : INoSerializationVerificationNeeded
+    private sealed class Retry : IInternalMessage
     {
         public static readonly Retry Instance = new();
     }

@@ -17,7 +17,7 @@ namespace HyperToken.Topics;
 /// <param name="Writer">Serializes objects.</param>
 /// <param name="Overflowed">Ends when the network has too many nodes for selective topics.</param>
 internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicReader Reader, TopicWriter Writer, Task Overflowed)
-    : INoSerializationVerificationNeeded
+    : IInternalMessage
 {
     private readonly SubscribedTopics _subscribed = new();
 

@@ -310,22 +310,22 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     }
 
     /// <summary>A client has connected.</summary>
-    internal sealed record Connected(ClientConnection Connection) : INoSerializationVerificationNeeded;
+    internal sealed record Connected(ClientConnection Connection) : IInternalMessage;
 
     /// <summary>Answered with a <see cref="ClientsView"/>.</summary>
-    internal sealed record ListClients : INoSerializationVerificationNeeded;
+    internal sealed record ListClients : IInternalMessage;
 
     /// <summary>The settings in the memory have changed.</summary>
-    internal sealed record Reloaded : INoSerializationVerificationNeeded;
+    internal sealed record Reloaded : IInternalMessage;
 
     /// <summary>A message or a disconnection of a client. The relay handles those of one client in their order.</summary>
-    internal interface IClientEvent : INoSerializationVerificationNeeded;
+    internal interface IClientEvent : IInternalMessage;
 
     /// <summary>A client has sent something: a message, or bytes that the relay cannot read.</summary>
     internal sealed record Received(ClientConnection From, int Bytes, MessageFormat Format, ClientMessage? Message, string? Error) : IClientEvent;
 
     /// <summary>Send a control frame to a client.</summary>
-    internal sealed record Answered(ClientConnection Connection, Opcode Opcode, ReadOnlyMemory<byte> Content) : INoSerializationVerificationNeeded;
+    internal sealed record Answered(ClientConnection Connection, Opcode Opcode, ReadOnlyMemory<byte> Content) : IInternalMessage;
 
     /// <summary>Close the connection of a client: it broke a rule, or the web server is about to stop.</summary>
     internal sealed record Refused(ClientConnection Connection, CloseReason Reason) : IClientEvent;
@@ -334,10 +334,10 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     internal sealed record Disconnected(ClientConnection Connection, ReadEnd End, ReadOnlyMemory<byte> LastWord) : IClientEvent;
 
     /// <summary>A slow connection has taken what was pending, and can be written to again, unless it is lost.</summary>
-    internal sealed record Written(ClientConnection Connection, bool IsLost) : INoSerializationVerificationNeeded;
+    internal sealed record Written(ClientConnection Connection, bool IsLost) : IInternalMessage;
 
     /// <summary>Write what waits for clients. The relay sends this to itself, so it has routed everything that was already in its mailbox.</summary>
-    internal sealed class Flush : INoSerializationVerificationNeeded
+    internal sealed class Flush : IInternalMessage
     {
         public static readonly Flush Instance = new();
 
@@ -347,7 +347,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     }
 
     /// <summary>Close the connections of all clients, then stop.</summary>
-    internal sealed class Stop : INoSerializationVerificationNeeded
+    internal sealed class Stop : IInternalMessage
     {
         public static readonly Stop Instance = new();
 

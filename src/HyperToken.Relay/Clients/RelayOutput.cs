@@ -119,7 +119,7 @@ internal sealed class RelayOutput : IRelayOutput
     }
 
     /// <summary>The peer was behind, and has room again.</summary>
-    internal sealed class CaughtUp : INoSerializationVerificationNeeded
+    internal sealed class CaughtUp : IInternalMessage
     {
         public static readonly CaughtUp Instance = new();
 
@@ -129,10 +129,10 @@ internal sealed class RelayOutput : IRelayOutput
     }
 
     /// <summary>A message for another relay has arrived, or got lost.</summary>
-    internal sealed record Sent(PeerId To, bool IsDelivered) : INoSerializationVerificationNeeded;
+    internal sealed record Sent(PeerId To, bool IsDelivered) : IInternalMessage;
 
     /// <summary>A client's message for a peer got lost.</summary>
-    internal sealed class Unsent : INoSerializationVerificationNeeded
+    internal sealed class Unsent : IInternalMessage
     {
         public static readonly Unsent Instance = new();
 
@@ -142,11 +142,11 @@ internal sealed class RelayOutput : IRelayOutput
     }
 
     /// <summary>The keepers of a key have answered.</summary>
-    internal sealed record KeepersAnswered(ulong Number, ClaimResult Result) : INoSerializationVerificationNeeded;
+    internal sealed record KeepersAnswered(ulong Number, ClaimResult Result) : IInternalMessage;
 
     /// <summary>The keepers of a key were not asked, or the peer crashed before they had answered.</summary>
-    internal sealed record KeepersNotAsked(ulong Number, string Reason) : INoSerializationVerificationNeeded;
+    internal sealed record KeepersNotAsked(ulong Number, string Reason) : IInternalMessage;
 
     /// <summary>A lookup has ended.</summary>
-    internal sealed record Found(PeerId Target, IReadOnlyList<Contact> Closest) : INoSerializationVerificationNeeded;
+    internal sealed record Found(PeerId Target, IReadOnlyList<Contact> Closest) : IInternalMessage;
 }

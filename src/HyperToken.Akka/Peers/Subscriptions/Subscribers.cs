@@ -108,4 +108,4 @@ internal readonly record struct Interest(bool IsCompanion = false, bool WantsBat
 }
 
 /// <summary>The messages that one read of a link has brought.</summary>
-internal sealed record MessagesReceived(List<(EnvelopeBody Body, int Hops)> Messages) : INoSerializationVerificationNeeded;
+internal sealed record MessagesReceived(List<(EnvelopeBody Body, int Hops)> Messages) : IInternalMessage;
