@@ -36,12 +36,13 @@ public sealed partial class HyperTokenTopics
     /// <param name="name">The subscription's name on this node, at most 256 characters. A later subscriber of that name replaces this one.</param>
     /// <param name="subscriber">
     /// An actor of this node. It receives each object as a <see cref="Confirmable"/>, and a <see cref="SubscriptionGap"/> for those that are lost.
+    /// If the subscription cannot begin, it receives a <see cref="Status.Failure"/>.
     /// </param>
     public void SubscribeNamed(string topic, string name, IActorRef subscriber) => SubscribeNamed(topic, name, subscriber, SubscriptionStart.Now);
 
     /// <summary>Does the same as <see cref="SubscribeNamed(string, string, IActorRef)"/>, and says where it begins the first time.</summary>
     public void SubscribeNamed(string topic, string name, IActorRef subscriber, SubscriptionStart start) =>
-        StartFeeding(NamedKey(topic, name), subscriber, start);
+        _ = TellRefusalAsync(StartFeeding(NamedKey(topic, name), subscriber, start), subscriber);
 
     /// <summary>Does the same as <see cref="SubscribeNamed(string, string, IActorRef)"/>. The task ends when the subscription would survive a crash.</summary>
     /// <remarks>In a cluster that is after the node has joined, so do not await it in a step of the start that comes before.</remarks>
@@ -71,7 +72,7 @@ public sealed partial class HyperTokenTopics
     /// An actor of this node. It receives each object as a <see cref="Confirmable"/>, and a <see cref="SubscriptionGap"/> for those that are lost.
     /// </param>
     public void SubscribeGroup(string topic, string group, IActorRef member) =>
-        StartFeeding(GroupKey(topic, group), member, SubscriptionStart.Now);
+        _ = TellRefusalAsync(StartFeeding(GroupKey(topic, group), member, SubscriptionStart.Now), member);
 
     /// <summary>Does the same as <see cref="SubscribeGroup"/>. The task ends when the group has begun, and the other nodes know the member.</summary>
     /// <remarks>In a cluster that is after the node has joined, so do not await it in a step of the start that comes before.</remarks>
@@ -93,6 +94,17 @@ public sealed partial class HyperTokenTopics
             Peer.Extension.Limits.WarnOf(
                 $"pattern {call}",
                 $"{call} takes '{topic}' as the name of one topic. For a pattern, call ReadAsync or HandleAsync with a Name or a Group.");
+        }
+    }
+
+    /// <summary>A call without a task has no other way to say that the actor will get nothing.</summary>
+    private static async Task TellRefusalAsync(Subscriber subscription, IActorRef actor)
+    {
+        await subscription.BegunAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (subscription.Refusal is { } cause)
+        {
+            var failure = new InvalidOperationException($"Subscription {subscription.Key} cannot begin: {cause.Message}", cause);
+            actor.Tell(new Status.Failure(failure), ActorRefs.NoSender);
         }
     }
 
