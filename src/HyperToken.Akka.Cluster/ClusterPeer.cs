@@ -1,6 +1,8 @@
 using Akka.Actor;
+using HyperToken.Clustering.Hosting;
 using HyperToken.Clustering.Links;
 using HyperToken.Inspection;
+using HyperToken.Metrics;
 using HyperToken.Seeds;
 using HyperToken.Topics;
 
@@ -29,19 +31,29 @@ public sealed class ClusterPeer : IAsyncDisposable
     /// <summary>Ends when the node has found others, or has tried to once. Until then, what it publishes waits.</summary>
     public Task Tried => _keeper.Tried;
 
-    /// <summary>Returns the peer that <c>WithHyperToken</c> or <see cref="StartAsync"/> has started on a node.</summary>
-    /// <exception cref="InvalidOperationException">None was started yet.</exception>
+    /// <summary>
+    /// Returns the peer of a node. If the peer is starting, or its host has yet to start it, this blocks until it runs. It does not wait for
+    /// the cluster.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">None was started, and no host will start one.</exception>
     public static ClusterPeer Of(ActorSystem system)
     {
         ArgumentNullException.ThrowIfNull(system);
-        return Find(system)
-            ?? throw new InvalidOperationException($"No HyperToken peer runs on {system.Name} yet: call WithHyperToken or ClusterPeer.StartAsync first.");
+        if (Find(system) is { } peer)
+            return peer;
+        if (RunningOn(system).Starting is { IsFaulted: false } starting)
+            return starting.GetAwaiter().GetResult();
+
+        return HostedPeer.OptionsOf(system) is { } options
+            ? FindOrStartAsync(system, options).GetAwaiter().GetResult()
+            : throw new InvalidOperationException(
+                $"No HyperToken peer runs on {system.Name}: call AddHyperToken or WithHyperToken, or ClusterPeer.StartAsync without a host.");
     }
 
     /// <summary>Returns the peer of a node, or null if none was started yet.</summary>
-    internal static ClusterPeer? Find(ActorSystem system) => system.WithExtension<Running, RunningProvider>().Peer;
+    internal static ClusterPeer? Find(ActorSystem system) => RunningOn(system).Peer;
 
-    /// <summary>Starts the peer of a node.</summary>
+    /// <summary>Starts the peer of a node. With default options, it takes over a peer that <see cref="HyperTokenPubSub"/> has started.</summary>
     /// <param name="system">The node. Its provider has to be <c>cluster</c>.</param>
     /// <param name="options">How it takes part.</param>
     /// <exception cref="InvalidOperationException">The actor system is no node of a cluster, or has such a peer already.</exception>
@@ -49,17 +61,33 @@ public sealed class ClusterPeer : IAsyncDisposable
     public static async Task<ClusterPeer> StartAsync(ActorSystem system, ClusterPeerOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(system);
-        options ??= new ClusterPeerOptions();
-        var running = system.WithExtension<Running, RunningProvider>();
-        if (running is { Peer.Peer.Stopped.IsCancellationRequested: false } or { Starting.IsCompleted: false })
-            throw new InvalidOperationException($"A HyperToken peer runs on {system.Name} already: ClusterPeer.Of returns it.");
-
-        return await (running.Starting = StartPartsAsync(system, options, running)).ConfigureAwait(false);
+        return await TakeOverOrStart(system, options ?? new ClusterPeerOptions()).ConfigureAwait(false);
     }
 
     /// <summary>Returns the peer of a node, also one that is still starting. If there is none, it starts one.</summary>
-    internal static Task<ClusterPeer> FindOrStartAsync(ActorSystem system, ClusterPeerOptions options) =>
-        system.WithExtension<Running, RunningProvider>().Starting is { IsFaulted: false } starting ? starting : StartAsync(system, options);
+    /// <param name="system">The node.</param>
+    /// <param name="options">The options for a node whose host has none.</param>
+    internal static Task<ClusterPeer> FindOrStartAsync(ActorSystem system, ClusterPeerOptions options)
+    {
+        var running = RunningOn(system);
+        lock (running.Lock)
+        {
+            if (running.Starting is { IsFaulted: false } starting)
+                return starting;
+
+            (running.Options, running.HasOwner) = (HostedPeer.OptionsOf(system) ?? options, false);
+            return running.Starting = StartPartsAsync(system, running.Options, running);
+        }
+    }
+
+    /// <summary>Returns the peer for a host, which may have been needed before the host came to start it.</summary>
+    /// <exception cref="InvalidOperationException">The application has started a peer with other options.</exception>
+    internal static async Task<ClusterPeer> StartHostedAsync(ActorSystem system)
+    {
+        var options = HostedPeer.OptionsOf(system)!;
+        var peer = await FindOrStartAsync(system, options).ConfigureAwait(false);
+        return RunningOn(system).Options == options ? peer : throw RunsAlready(system);
+    }
 
     /// <exception cref="InvalidOperationException">The actor system is no node of a cluster.</exception>
     internal static void CheckIsNode(ExtendedActorSystem system)
@@ -106,6 +134,30 @@ public sealed class ClusterPeer : IAsyncDisposable
             await Peer.LeaveAsync().ConfigureAwait(false);
     }
 
+    private static Running RunningOn(ActorSystem system) => system.WithExtension<Running, RunningProvider>();
+
+    private static InvalidOperationException RunsAlready(ActorSystem system) =>
+        new($"A HyperToken peer runs on {system.Name} already: ClusterPeer.Of returns it.");
+
+    private static Task<ClusterPeer> TakeOverOrStart(ActorSystem system, ClusterPeerOptions options)
+    {
+        var running = RunningOn(system);
+        lock (running.Lock)
+        {
+            if (running is not ({ Peer.Peer.Stopped.IsCancellationRequested: false } or { Starting.IsCompleted: false }))
+                (running.Options, running.Starting) = (options, StartPartsAsync(system, options, running));
+            else if (running.HasOwner || HostedPeer.OptionsOf(system) is not null)
+                throw RunsAlready(system);
+            else if (options != new ClusterPeerOptions() && options != running.Options)
+                throw new InvalidOperationException(
+                    $"A HyperToken peer runs on {system.Name} already, with other options: HyperTokenPubSub has started it. " +
+                    "Call ClusterPeer.StartAsync before HyperTokenPubSub.Get, and leave the mediator out of akka.extensions.");
+
+            running.HasOwner = true;
+            return running.Starting!;
+        }
+    }
+
     private static async Task<ClusterPeer> StartPartsAsync(ActorSystem system, ClusterPeerOptions options, Running running)
     {
         var peer = await StartPeerAsync(system, new PeerOptions { Keys = options.Keys, Settings = options.Settings, Address = options.Address }).ConfigureAwait(false);
@@ -113,6 +165,9 @@ public sealed class ClusterPeer : IAsyncDisposable
         {
             var topics = await HyperTokenTopics.StartAsync(peer).ConfigureAwait(false);
             var status = await NetworkStatus.StartAsync(peer, ((ExtendedActorSystem)system).Provider.DefaultAddress.HostPort()).ConfigureAwait(false);
+            var metrics = await PeerMetrics.StartAsync(peer).ConfigureAwait(false);
+            peer.Stopped.Register(metrics.Dispose);
+            peer.HostQueries = [new ClusterQuery(system)];
             var keeper = await SeedKeeper.StartAsync(peer, new SeedOptions { Sources = [new ClusterMembers(system, options.Role)] }).ConfigureAwait(false);
 
             // The others would get a message from before the join only by repair, after later ones, and nodes that are new would leave it out.
@@ -129,7 +184,15 @@ public sealed class ClusterPeer : IAsyncDisposable
     /// <summary>Remembers the peer of an actor system.</summary>
     private sealed class Running : IExtension
     {
+        public Lock Lock { get; } = new();
+
         public ClusterPeer? Peer { get; set; }
+
+        /// <summary>The options of the latest start.</summary>
+        public ClusterPeerOptions? Options { get; set; }
+
+        /// <summary>Whether <see cref="StartAsync"/> has returned the peer to the application.</summary>
+        public bool HasOwner { get; set; }
 
         public Task<ClusterPeer>? Starting { get; set; }
     }

@@ -10,8 +10,8 @@ namespace HyperToken.Clustering;
 public static class TopicHandlerHosting
 {
     /// <summary>
-    /// Has a class handle the messages of a topic or a pattern for as long as the node runs. Call it after
-    /// <see cref="HyperTokenHosting.WithHyperToken"/>. The class needs no registration.
+    /// Has a class handle the messages of a topic or a pattern for as long as the node runs. The host needs
+    /// <c>AddHyperToken</c> or <see cref="HyperTokenHosting.WithHyperToken"/>. The class needs no registration.
     /// </summary>
     /// <typeparam name="THandler">The class. Each message gets one of its own, in a scope of its own.</typeparam>
     /// <typeparam name="T">The type of the objects. Subtypes match too.</typeparam>

@@ -57,9 +57,9 @@ internal static class PeerMeter
 
     private static IEnumerable<(string Peer, PeerReport Report)> Reports() => Hosts().Select(each => (each.Peer, each.Host.Report));
 
-    /// <summary>Returns one state for each peer, even if somebody measures it twice.</summary>
+    /// <summary>Returns one state for each peer, even if somebody measures it twice. The one that has asked last has the newest figures.</summary>
     private static IEnumerable<(string Peer, HostState Host)> Hosts() =>
-        from peer in _peers.DistinctBy(peer => peer.Peer)
+        from peer in _peers.OrderByDescending(peer => peer.AskedAt).DistinctBy(peer => peer.Peer)
         let report = peer.LastReport()
         where report is not null
         select (peer.Name, new HostState(peer.Peer, report));

@@ -35,6 +35,9 @@ public sealed class PeerMetrics : IDisposable
     /// <summary>The value of <see cref="PeerTag"/>.</summary>
     internal string Name { get; }
 
+    /// <summary>When it last asked the peer, as a timestamp of <see cref="Stopwatch"/>.</summary>
+    internal long AskedAt => Volatile.Read(ref _asked);
+
     /// <summary>Starts measuring a peer.</summary>
     public static async Task<PeerMetrics> StartAsync(HyperTokenPeer peer)
     {

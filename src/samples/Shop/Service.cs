@@ -16,7 +16,6 @@ internal static class Service
         var (name, url) = (builder.Configuration["name"]!, builder.Configuration["urls"]!);
         builder.Services.AddHealthChecks();
         builder.Services.AddSingleton<PriceList>().AddScoped<Ledger>();
-        builder.Services.AddSingleton<ITopics>(services => ClusterPeer.Of(services.GetRequiredService<ActorSystem>()).Topics);
         builder.Services.AddAkka("shop", akka => akka
             .AddHocon($$"""
                 akka {
@@ -28,10 +27,10 @@ internal static class Service
                 hypertoken { strategy = hybrid, supernode.permanent = on, network-secret = "{{builder.Configuration["secret"]}}" }
                 """, HoconAddMode.Prepend)
             .WithHyperion<IShopEvent>()
-            .WithHyperToken(new ClusterPeerOptions { Address = url.Replace("http", "ws", StringComparison.Ordinal) })
             .WithTopicHandler<PriceList, Price>(Price.Topic, new())
             .WithTopicHandler<Billing, Order>(Order.Topic, Billing.Options)
             .WithActors((system, registry) => registry.Register<OrderBook>(system.ActorOf(Props.Create(() => new OrderBook(name)), "orders"))));
+        builder.Services.AddHyperToken(options => options.Address = url.Replace("http", "ws", StringComparison.Ordinal));
 
         var app = builder.Build();
         app.UseHyperTokenRelay();

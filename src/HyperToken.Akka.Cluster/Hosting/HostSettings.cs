@@ -1,0 +1,161 @@
+using System.Globalization;
+using System.Reflection;
+using System.Text.Json;
+using Akka.Configuration;
+using Akka.Configuration.Hocon;
+using HyperToken.Configuration;
+using HyperToken.UserInput;
+using Microsoft.Extensions.Configuration;
+
+namespace HyperToken.Clustering.Hosting;
+
+/// <summary>
+/// Translates a host's section <c>HyperToken</c> and its typed options into HOCON. The defaults in <c>reference.conf</c> say which settings
+/// exist, so a new setting needs no line here.
+/// </summary>
+internal sealed class HostSettings
+{
+    private const string Root = "hypertoken";
+
+    /// <summary>Each value by its HOCON path, with the name under which the user has given it.</summary>
+    private readonly Dictionary<string, (string Source, object Value)> _settings = [];
+
+    /// <exception cref="HyperTokenConfigurationException">The section has something that is no setting.</exception>
+    public HostSettings(IConfiguration? configuration, HyperTokenOptions options)
+    {
+        var section = configuration?.GetSection("HyperToken");
+        Role = options.Role ?? TextOf(section?.GetSection(nameof(Role)));
+        Address = options.Address ?? TextOf(section?.GetSection(nameof(Address)));
+        if (section is not null)
+            ReadSection(section, KnownSettings(), Root, others: [nameof(Role), nameof(Address)]);
+
+        SetOption("network-secret", nameof(options.NetworkSecret), options.NetworkSecret);
+        SetOption("link.cluster-port", nameof(options.ClusterPort), options.ClusterPort);
+        SetOption("topics.selective", nameof(options.SelectiveTopics), options.SelectiveTopics);
+        SetOption("log.path", nameof(options.LogPath), options.LogPath);
+        SetOption("log.keep-for", nameof(options.KeepFor), HoconOf(options.KeepFor));
+        SetOption("log.max-unconfirmed", nameof(options.MaxUnconfirmed), options.MaxUnconfirmed);
+        SetOption("log.confirm-timeout", nameof(options.ConfirmTimeout), HoconOf(options.ConfirmTimeout));
+    }
+
+    public string? Role { get; }
+
+    public string? Address { get; }
+
+    /// <summary>Returns the settings as HOCON.</summary>
+    /// <param name="below">The service's HOCON, because the range of a setting may depend on another.</param>
+    /// <exception cref="HyperTokenConfigurationException">A value is not allowed. The message names it as the user has written it.</exception>
+    public Config ToHocon(Config below)
+    {
+        // HOCON writes texts and lists as JSON does.
+        var config = ConfigurationFactory.ParseString(
+            string.Join('\n', _settings.Select(setting => $"{setting.Key} = {JsonSerializer.Serialize(setting.Value.Value)}")));
+        try
+        {
+            HyperTokenSettings.Create(config.WithFallback(below));
+            return config;
+        }
+        catch (HyperTokenConfigurationException wrong) when (_settings.TryGetValue(wrong.Path, out var setting))
+        {
+            throw new HyperTokenConfigurationException(setting.Source, wrong.Found, wrong.Allowed);
+        }
+    }
+
+    private static Dictionary<string, HoconValue> KnownSettings()
+    {
+        Config[] defaults =
+        [
+            HyperTokenSettings.DefaultConfig,
+            DefaultsOf("HyperToken.Relay", "HyperToken.Relay.reference.conf"),
+            DefaultsOf("HyperToken.Akka.Cmd", "HyperToken.Commands.reference.conf"),
+        ];
+        return defaults.Where(config => !config.IsEmpty).SelectMany(config => config.GetValue(Root).GetObject().Items).ToDictionary();
+    }
+
+    /// <summary>Returns the defaults of a package that the service may not have.</summary>
+    private static Config DefaultsOf(string assembly, string resource)
+    {
+        try
+        {
+            return ConfigurationFactory.FromResource(resource, Assembly.Load(assembly));
+        }
+        catch (FileNotFoundException)
+        {
+            return Config.Empty;
+        }
+    }
+
+    /// <summary>Environment variables are often in capitals, so neither case nor the marks between words count.</summary>
+    private static bool IsSame(string written, string name) =>
+        string.Equals(PascalCase(written), PascalCase(name), StringComparison.OrdinalIgnoreCase);
+
+    private static string PascalCase(string name) =>
+        string.Concat(name.Split(['-', '_'], StringSplitOptions.RemoveEmptyEntries).Select(word => char.ToUpperInvariant(word[0]) + word[1..]));
+
+    private static string? HoconOf(TimeSpan? time) => time?.TotalMilliseconds.ToString("0.#### 'ms'", CultureInfo.InvariantCulture);
+
+    private static string? TextOf(IConfigurationSection? setting) => setting?.GetChildren().Any() == true
+        ? throw new HyperTokenConfigurationException(setting.Path, "a list or a section", "one value")
+        : setting?.Value is { Length: > 0 } text ? text : null;
+
+    private static object? ValueOf(IConfigurationSection setting, string name, HoconValue byDefault)
+    {
+        // While a secret changes, its setting lists the new and the old one.
+        var mayBeList = !byDefault.IsString() || name is "network-secret" or "client-token";
+        if (mayBeList && setting.GetChildren().ToArray() is [_, ..] entries)
+        {
+            return entries.All(entry => entry.Key.All(char.IsAsciiDigit)) && string.IsNullOrEmpty(setting.Value)
+                ? entries.Select(TextOf).OfType<string>().ToArray()
+                : throw new HyperTokenConfigurationException(setting.Path, "a section, or both a value and a list", "a list, or one value");
+        }
+
+        // Settings without a default are paths, names and secrets, which have to stay as they are.
+        return TextOf(setting) is { } text && byDefault.IsString() && byDefault.GetString() is { Length: > 0 } usual
+            ? Respell(setting.Path, text, usual)
+            : setting.Value;
+    }
+
+    private static string Respell(string source, string text, string byDefault)
+    {
+        // "30" is 30 days to .NET and 30 ms to HOCON.
+        if (Units.ReadTime(byDefault) is not null && text != "0" && double.TryParse(text, CultureInfo.InvariantCulture, out _))
+            throw new HyperTokenConfigurationException(source, $"'{text}', without a unit", "a duration such as 00:00:30 or 30 s");
+        if (TimeSpan.TryParseExact(text, "c", CultureInfo.InvariantCulture, out var time) && text.Count(mark => mark == ':') == 2)
+            return HoconOf(time)!;
+        if (bool.TryParse(text, out var isOn))
+            return isOn ? "on" : "off";
+
+        return text.All(char.IsAsciiLetter) && !byDefault.Any(char.IsAsciiLetterUpper) ? text.ToLowerInvariant() : text;
+    }
+
+    private void ReadSection(IConfigurationSection section, Dictionary<string, HoconValue> known, string path, string[] others)
+    {
+        if (!string.IsNullOrEmpty(section.Value))
+            throw new HyperTokenConfigurationException(section.Path, "one value", $"a section with {Names()}");
+
+        foreach (var child in section.GetChildren().Where(child => !others.Contains(child.Key, StringComparer.OrdinalIgnoreCase)))
+        {
+            var name = known.Keys.FirstOrDefault(name => IsSame(child.Key, name))
+                ?? throw new HyperTokenConfigurationException(child.Path, "no setting", Meant(child.Key) ?? Names());
+            if (known[name].GetObject() is { } inner)
+                ReadSection(child, inner.Items, $"{path}.{name}", others: []);
+            else if (ValueOf(child, name, known[name]) is { } value && !_settings.TryAdd($"{path}.{name}", (child.Path, value)))
+                throw new HyperTokenConfigurationException(child.Path, $"the same as {_settings[$"{path}.{name}"].Source}", "one spelling");
+        }
+
+        string Names() => string.Join(", ", known.Keys.Select(PascalCase).Concat(others).Order(StringComparer.Ordinal));
+
+        // A setting that is written one level too high.
+        string? Meant(string written) => (
+            from inner in known
+            from name in inner.Value.GetObject()?.Items.Keys.AsEnumerable() ?? []
+            where IsSame(written, name)
+            select $"{section.Path}:{PascalCase(inner.Key)}:{PascalCase(name)}").ToArray() is [_, ..] meant ? string.Join(", ", meant) : null;
+    }
+
+    private void SetOption(string path, string option, object? value)
+    {
+        if (value is not null)
+            _settings[$"{Root}.{path}"] = ($"{nameof(HyperTokenOptions)}.{option}", value);
+    }
+}

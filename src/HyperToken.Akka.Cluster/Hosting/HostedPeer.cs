@@ -1,0 +1,36 @@
+using Akka.Actor;
+using Akka.Actor.Setup;
+
+namespace HyperToken.Clustering.Hosting;
+
+/// <summary>
+/// The options that a host has for its peer. They are a setup of the actor system, because an extension or a constructor may need the peer
+/// before Akka.Hosting runs its start-up steps.
+/// </summary>
+internal static class HostedPeer
+{
+    /// <summary>Returns the options for the peer of an actor system; null unless its host starts one.</summary>
+    public static ClusterPeerOptions? OptionsOf(ActorSystem system)
+    {
+        var given = system.Settings.Setup.Get<Given>().GetOrElse(null!)?.Options;
+        if (system.Settings.Setup.Get<Configured>().GetOrElse(null!) is not { } configured)
+            return given;
+
+        given ??= new ClusterPeerOptions();
+        return given with { Role = given.Role ?? configured.Role, Address = given.Address ?? configured.Address };
+    }
+
+    /// <summary>The argument of <c>WithHyperToken</c>.</summary>
+    internal sealed class Given(ClusterPeerOptions options) : Setup
+    {
+        public ClusterPeerOptions Options => options;
+    }
+
+    /// <summary>What <c>AddHyperToken</c> has found in its options and in the host's configuration.</summary>
+    internal sealed class Configured(string? role, string? address) : Setup
+    {
+        public string? Role => role;
+
+        public string? Address => address;
+    }
+}

@@ -1,0 +1,35 @@
+namespace HyperToken.Clustering;
+
+/// <summary>
+/// The settings that a service usually chooses in code. An option that is null leaves its setting to the section <c>HyperToken</c> of the
+/// host's configuration, which takes all settings, and then to HOCON.
+/// </summary>
+public sealed class HyperTokenOptions
+{
+    /// <inheritdoc cref="ClusterPeerOptions.Role"/>
+    public string? Role { get; set; }
+
+    /// <inheritdoc cref="ClusterPeerOptions.Address"/>
+    public string? Address { get; set; }
+
+    /// <summary>The secret that all peers share, at least 16 characters (<c>hypertoken.network-secret</c>).</summary>
+    public string? NetworkSecret { get; set; }
+
+    /// <summary>The port for direct links between members, or 0 for any free one (<c>hypertoken.link.cluster-port</c>).</summary>
+    public int? ClusterPort { get; set; }
+
+    /// <summary>The patterns of the topics that travel only to their subscribers (<c>hypertoken.topics.selective</c>).</summary>
+    public IReadOnlyList<string>? SelectiveTopics { get; set; }
+
+    /// <summary>The log file, which needs the package HyperToken.Akka.Sqlite (<c>hypertoken.log.path</c>).</summary>
+    public string? LogPath { get; set; }
+
+    /// <summary>How long the log file keeps a message (<c>hypertoken.log.keep-for</c>).</summary>
+    public TimeSpan? KeepFor { get; set; }
+
+    /// <summary>How many unconfirmed messages a subscription may have (<c>hypertoken.log.max-unconfirmed</c>).</summary>
+    public int? MaxUnconfirmed { get; set; }
+
+    /// <summary>How long a subscriber has to confirm a message (<c>hypertoken.log.confirm-timeout</c>).</summary>
+    public TimeSpan? ConfirmTimeout { get; set; }
+}

@@ -1,0 +1,38 @@
+using Akka.Actor;
+using Akka.Event;
+using HyperToken.Inspection;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace HyperToken.Relay.Admin;
+
+/// <summary>Runs an <see cref="AdminServer"/> while all other hosted services run, so its place among them does not matter.</summary>
+internal sealed class HostedAdmin(IServiceProvider services, AdminSettings settings) : IHostedLifecycleService, IAsyncDisposable, IDisposable
+{
+    private AdminServer? _server;
+
+    public async Task StartedAsync(CancellationToken cancellationToken)
+    {
+        var system = services.GetRequiredService<ActorSystem>();
+        var peer = HyperTokenExtension.For(system).FindPeer()
+            ?? throw new InvalidOperationException($"AddHyperTokenAdmin finds no peer on {system.Name}. AddHyperToken starts one.");
+        var network = new NetworkQuery(await NetworkStatus.StartAsync(peer).ConfigureAwait(false));
+        _server = await AdminServer.StartAsync(settings, peer, [network, .. peer.HostQueries]).ConfigureAwait(false);
+        Logging.GetLogger(system, typeof(AdminServer)).Info("The admin endpoint listens at {Address}", _server.Address);
+    }
+
+    public Task StoppingAsync(CancellationToken cancellationToken) => DisposeAsync().AsTask();
+
+    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public ValueTask DisposeAsync() => Interlocked.Exchange(ref _server, null)?.DisposeAsync() ?? ValueTask.CompletedTask;
+
+    /// <summary>A container that is disposed synchronously refuses services that lack this.</summary>
+    public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
+}
