@@ -47,8 +47,9 @@ internal static class Program
         }
     }
 
-    private static Task<int> RunServiceAsync(string node, int life, Config settings) => settings.GetBoolean(PlainProgram.IsChosen)
-        ? PlainProgram.RunAsync(node, life, settings)
+    private static Task<int> RunServiceAsync(string node, int life, Config settings) =>
+        settings.GetBoolean(PlainProgram.IsChosen) ? PlainProgram.RunAsync(node, life, settings)
+        : settings.GetBoolean(ShardedProgram.IsChosen) ? ShardedProgram.RunAsync(node, life, settings)
         : ServiceProgram.RunAsync(node, life, settings);
 
     private static int Refuse(string reason)
