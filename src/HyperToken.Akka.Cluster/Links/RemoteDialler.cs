@@ -40,7 +40,7 @@ internal sealed class RemoteDialler(ExtendedActorSystem system, PeerAuthenticati
 
     private async Task<RemoteChannel> OpenAsync(Address node, CancellationToken limit)
     {
-        var listener = await RemoteListener.FindAsync(system, node, Timeout.InfiniteTimeSpan, limit).ConfigureAwait(false)
+        var listener = await FindListenerAsync(node).WaitAsync(limit).ConfigureAwait(false)
             ?? throw new DialException($"No HyperToken peer runs on {node} yet.") { IsVacant = true };
         var channel = new RemoteChannel(node, settings.PipeBytes);
         try
@@ -54,6 +54,13 @@ internal sealed class RemoteDialler(ExtendedActorSystem system, PeerAuthenticati
             channel.Close(LinkCloseReason.Gone);
             throw;
         }
+    }
+
+    /// <summary>Outlasts a dial that is given up, as when the peer stops, so that the answer is no dead letter.</summary>
+    private async Task<IActorRef?> FindListenerAsync(Address node)
+    {
+        using var limit = new CancellationTokenSource(2 * settings.HandshakeTimeout);
+        return await RemoteListener.FindAsync(system, node, Timeout.InfiniteTimeSpan, limit.Token).ConfigureAwait(false);
     }
 
     private bool IsMember(Address node) => MemberAddress.IsMember(system, node);

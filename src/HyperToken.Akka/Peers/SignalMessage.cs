@@ -1,4 +1,3 @@
-using Akka.Actor;
 using HyperToken.Overlay.Peer;
 
 namespace HyperToken.Peers;
