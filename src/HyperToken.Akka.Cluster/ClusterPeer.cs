@@ -32,8 +32,8 @@ public sealed class ClusterPeer : IAsyncDisposable
     public Task Tried => _keeper.Tried;
 
     /// <summary>
-    /// Returns the peer of a node. If the peer is starting, or its host has yet to start it, this blocks until it runs. It does not wait for
-    /// the cluster.
+    /// Returns the peer of a node. If the peer is starting, or its host has yet to start it, this blocks until it runs.
+    /// It does not wait for the cluster.
     /// </summary>
     /// <exception cref="InvalidOperationException">None was started, and no host will start one.</exception>
     public static ClusterPeer Of(ActorSystem system)
@@ -47,13 +47,13 @@ public sealed class ClusterPeer : IAsyncDisposable
         return HostedPeer.OptionsOf(system) is { } options
             ? FindOrStartAsync(system, options).GetAwaiter().GetResult()
             : throw new InvalidOperationException(
-                $"No HyperToken peer runs on {system.Name}: call AddHyperToken or WithHyperToken, or ClusterPeer.StartAsync without a host.");
+                $"No HyperToken peer runs on {system.Name}: call AddHyperToken, WithHyperToken or ClusterPeer.StartAsync first.");
     }
 
     /// <summary>Returns the peer of a node, or null if none was started yet.</summary>
     internal static ClusterPeer? Find(ActorSystem system) => RunningOn(system).Peer;
 
-    /// <summary>Starts the peer of a node. With default options, it takes over a peer that <see cref="HyperTokenPubSub"/> has started.</summary>
+    /// <summary>Starts the peer of a node. With default options, it takes over a peer that the mediator has started.</summary>
     /// <param name="system">The node. Its provider has to be <c>cluster</c>.</param>
     /// <param name="options">How it takes part.</param>
     /// <exception cref="InvalidOperationException">The actor system is no node of a cluster, or has such a peer already.</exception>

@@ -14,7 +14,7 @@ public static class HyperTokenHosting
     /// <see cref="HyperTokenPeer"/>. Actors that subscribe as they start belong into a <c>WithActors</c> after this. The health check <c>hypertoken</c>,
     /// tagged <c>ready</c>, says whether the peer has reached the others. At SIGTERM the web server answers its last requests before the peer leaves.
     /// </summary>
-    /// <remarks><c>AddHyperToken</c> on the host's services does this too, registers <c>ITopics</c>, and reads the host's configuration.</remarks>
+    /// <remarks><c>AddHyperToken</c> does this too, registers <c>ITopics</c>, and reads the host's configuration.</remarks>
     /// <param name="akka">The actor system. It has to be a node of a cluster.</param>
     /// <param name="options">How the node takes part.</param>
     public static AkkaConfigurationBuilder WithHyperToken(this AkkaConfigurationBuilder akka, ClusterPeerOptions? options = null)
@@ -23,7 +23,7 @@ public static class HyperTokenHosting
         return akka.AddSetup(new HostedPeer.Given(options ?? new ClusterPeerOptions())).WithPeer();
     }
 
-    /// <summary>Adds the steps that every hosted peer needs. A service may come here twice, by <c>WithHyperToken</c> and <c>AddHyperToken</c>.</summary>
+    /// <summary>Adds the steps that every hosted peer needs. They do no harm twice, as with both of our calls.</summary>
     internal static AkkaConfigurationBuilder WithPeer(this AkkaConfigurationBuilder akka) => akka
         .WithHostedShutdown()
         .StartActors(async (system, registry) =>

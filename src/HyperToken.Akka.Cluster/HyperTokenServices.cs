@@ -11,12 +11,12 @@ using Microsoft.Extensions.Options;
 namespace HyperToken.Clustering;
 
 /// <summary>Adds HyperToken to the services of a host.</summary>
-/// <remarks>Akka.Hosting runs the callback of <c>AddAkka</c> after the container is built, so nothing in it can register a service.</remarks>
+/// <remarks>Akka.Hosting runs the callback of <c>AddAkka</c> after the container is built: too late to add a service.</remarks>
 public static class HyperTokenServices
 {
     /// <summary>
-    /// Does what <see cref="HyperTokenHosting.WithHyperToken"/> does, and registers <see cref="ITopics"/> unless the application has its own.
-    /// It reads settings from the section <c>HyperToken</c> of the host's configuration. The peer starts before the application's actors.
+    /// Does what <see cref="HyperTokenHosting.WithHyperToken"/> does, and registers <see cref="ITopics"/> unless the application
+    /// has its own. It reads the section <c>HyperToken</c> of the host's configuration. The peer starts before the application's actors.
     /// </summary>
     /// <param name="services">The services, after <c>AddAkka</c>. The actor system has to be a node of a cluster.</param>
     /// <exception cref="InvalidOperationException"><c>AddAkka</c> has not been called.</exception>
@@ -42,7 +42,8 @@ public static class HyperTokenServices
 
     private static void Configure(AkkaConfigurationBuilder akka, IServiceProvider provider)
     {
-        var settings = new HostSettings(provider.GetService<IConfiguration>(), provider.GetRequiredService<IOptions<HyperTokenOptions>>().Value);
+        var options = provider.GetRequiredService<IOptions<HyperTokenOptions>>().Value;
+        var settings = new HostSettings(provider.GetService<IConfiguration>(), options);
         akka.AddHocon(settings.ToHocon(below: akka.Configuration.GetOrElse(Config.Empty)), HoconAddMode.Prepend)
             .AddSetup(new HostedPeer.Configured(settings.Role, settings.Address))
             .WithPeer();
@@ -52,7 +53,8 @@ public static class HyperTokenServices
     private static void Decorate<T>(this IServiceCollection services, Action<T, IServiceProvider> then)
         where T : class
     {
-        if (services.LastOrDefault(each => each.ServiceType == typeof(T) && !each.IsKeyedService) is not { ImplementationFactory: { } create } old)
+        var old = services.LastOrDefault(each => each.ServiceType == typeof(T) && !each.IsKeyedService);
+        if (old?.ImplementationFactory is not { } create)
             throw new InvalidOperationException("Call AddHyperToken after AddAkka.");
 
         services[services.IndexOf(old)] = ServiceDescriptor.Singleton(provider =>

@@ -82,7 +82,7 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     /// <summary>Answers and asks other peers how they are; null if it was not started.</summary>
     internal NetworkStatus? Status { get; set; }
 
-    /// <summary>Questions about the peer's surroundings, such as its cluster, for an admin endpoint of a package that does not know them.</summary>
+    /// <summary>Questions about the peer's surroundings, such as its cluster, for a host's admin endpoint.</summary>
     internal IReadOnlyList<IInspectionQuery> HostQueries { get; set; } = [];
 
     /// <summary>Counts the clients of the peer's relay; null if it has none.</summary>

@@ -44,7 +44,7 @@ internal sealed class HostSettings
 
     /// <summary>Returns the settings as HOCON.</summary>
     /// <param name="below">The service's HOCON, because the range of a setting may depend on another.</param>
-    /// <exception cref="HyperTokenConfigurationException">A value is not allowed. The message names it as the user has written it.</exception>
+    /// <exception cref="HyperTokenConfigurationException">A value is not allowed. It is named as the user wrote it.</exception>
     public Config ToHocon(Config below)
     {
         // HOCON writes texts and lists as JSON does.
@@ -89,8 +89,8 @@ internal sealed class HostSettings
     private static bool IsSame(string written, string name) =>
         string.Equals(PascalCase(written), PascalCase(name), StringComparison.OrdinalIgnoreCase);
 
-    private static string PascalCase(string name) =>
-        string.Concat(name.Split(['-', '_'], StringSplitOptions.RemoveEmptyEntries).Select(word => char.ToUpperInvariant(word[0]) + word[1..]));
+    private static string PascalCase(string name) => string.Concat(
+        name.Split(['-', '_'], StringSplitOptions.RemoveEmptyEntries).Select(word => char.ToUpperInvariant(word[0]) + word[1..]));
 
     private static string? HoconOf(TimeSpan? time) => time?.TotalMilliseconds.ToString("0.#### 'ms'", CultureInfo.InvariantCulture);
 
@@ -136,7 +136,8 @@ internal sealed class HostSettings
         foreach (var child in section.GetChildren().Where(child => !others.Contains(child.Key, StringComparer.OrdinalIgnoreCase)))
         {
             var name = known.Keys.FirstOrDefault(name => IsSame(child.Key, name))
-                ?? throw new HyperTokenConfigurationException(child.Path, "no setting", Meant(child.Key) ?? Names());
+                ?? throw new HyperTokenConfigurationException(
+                    child.Path, "no setting", string.Join(", ", Meant(child.Key).DefaultIfEmpty(Names())));
             if (known[name].GetObject() is { } inner)
                 ReadSection(child, inner.Items, $"{path}.{name}", others: []);
             else if (ValueOf(child, name, known[name]) is { } value && !_settings.TryAdd($"{path}.{name}", (child.Path, value)))
@@ -146,11 +147,11 @@ internal sealed class HostSettings
         string Names() => string.Join(", ", known.Keys.Select(PascalCase).Concat(others).Order(StringComparer.Ordinal));
 
         // A setting that is written one level too high.
-        string? Meant(string written) => (
+        IEnumerable<string> Meant(string written) =>
             from inner in known
             from name in inner.Value.GetObject()?.Items.Keys.AsEnumerable() ?? []
             where IsSame(written, name)
-            select $"{section.Path}:{PascalCase(inner.Key)}:{PascalCase(name)}").ToArray() is [_, ..] meant ? string.Join(", ", meant) : null;
+            select $"{section.Path}:{PascalCase(inner.Key)}:{PascalCase(name)}";
     }
 
     private void SetOption(string path, string option, object? value)

@@ -7,7 +7,8 @@ using Microsoft.Extensions.Hosting;
 namespace HyperToken.Relay.Admin;
 
 /// <summary>Runs an <see cref="AdminServer"/> while all other hosted services run, so its place among them does not matter.</summary>
-internal sealed class HostedAdmin(IServiceProvider services, AdminSettings settings) : IHostedLifecycleService, IAsyncDisposable, IDisposable
+internal sealed class HostedAdmin(IServiceProvider services, AdminSettings settings)
+    : IHostedLifecycleService, IAsyncDisposable, IDisposable
 {
     private AdminServer? _server;
 

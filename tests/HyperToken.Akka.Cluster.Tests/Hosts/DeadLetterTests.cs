@@ -16,8 +16,8 @@ public sealed class DeadLetterTests
     public void Every_message_among_our_own_actors_should_be_left_out_of_the_log_of_dead_letters()
     {
         var logged =
-            from assembly in new[] { typeof(HyperTokenPeer), typeof(ClusterPeer), typeof(Relay.RelayMiddleware) }.Select(type => type.Assembly)
-            from type in assembly.GetTypes()
+            from package in new[] { typeof(HyperTokenPeer), typeof(ClusterPeer), typeof(Relay.RelayMiddleware) }
+            from type in package.Assembly.GetTypes()
             where !type.IsVisible && type.IsAssignableTo(typeof(INoSerializationVerificationNeeded))
             where !type.IsAssignableTo(typeof(IDeadLetterSuppression)) && !IsForApplications(type)
             select type.FullName;

@@ -36,7 +36,7 @@ internal sealed class ShardedProgram(ActorSystem system, ITopics topics, Reports
 
     private async Task StartAsync()
     {
-        var extractor = HashCodeMessageExtractor.Create(10, message => message is string text ? $"{Number.Parse(text).Value % Entities}" : null);
+        var extractor = HashCodeMessageExtractor.Create(10, message => $"{Number.Parse((string)message).Value % Entities}");
         var region = await ClusterSharding.Get(system)
             .StartAsync("keepers", Props.Create<Keeper>(this, "entity"), ClusterShardingSettings.Create(system), extractor);
         system.ActorOf(

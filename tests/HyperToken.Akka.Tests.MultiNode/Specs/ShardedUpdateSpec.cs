@@ -57,12 +57,14 @@ internal sealed class ShardedUpdateSpec(string logs, TextWriter output) : Servic
         }
 
         _publishing.Stop();
-        await UntilAsync("all numbers are published", () => _counts.Where(each => each.Key.Kind == "publishes").Sum(each => each.Value) == _published);
+        await UntilAsync(
+            "all numbers are published", () => _counts.Where(each => each.Key.Kind == "publishes").Sum(each => each.Value) == _published);
         await UntilAsync("every node has heard everything", () => _heard.Values.All(_expected.IsSubsetOf));
         var singletons = _handedOver.Count(name => name.StartsWith("singleton", StringComparison.Ordinal));
-        Print($"None of {_published} numbers is missing. {_handedOver.Count - singletons} entities and {singletons} singletons handed over.");
+        var entities = _handedOver.Count - singletons;
+        Print($"None of {_published} numbers is missing. Handed over: {entities} entities, {singletons} singletons.");
         Assert.Equal(Nodes.Count, singletons);
-        Assert.True(_handedOver.Count > singletons, "No entity has published during a shutdown.");
+        Assert.True(entities > 0, "No entity has published during a shutdown.");
     }
 
     protected override void OnTick()
