@@ -56,7 +56,7 @@ internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicRe
     public void Tell(TopicRequest request) => Actor.Tell(new NodeMessage(request), ActorRefs.Nobody);
 
     /// <summary>Answered by the <see cref="Mediator"/> when the topics have all objects that it was told before.</summary>
-    internal sealed record DrainMediator : INoSerializationVerificationNeeded;
+    internal sealed record DrainMediator : IInternalMessage;
 }
 
 /// <summary>The sums of a peer's topics since their start.</summary>
