@@ -40,7 +40,9 @@ public sealed class ShardingTests
             Start = SubscriptionStart.Beginning,
         };
         var host = new TestHost();
-        host.AddAkka(configure: akka => akka.WithActors(StartRegionAsync).WithTopicHandler<CustomerFeed, Order>("orders", options))
+        host.AddAkka(
+                "akka.cluster.sharding.state-store-mode = ddata",
+                akka => akka.WithActors(StartRegionAsync).WithTopicHandler<CustomerFeed, Order>("orders", options))
             .AddHyperToken();
         await host.JoinAsync(seed);
         return host;

@@ -13,7 +13,7 @@ internal sealed class ShardedUpdateSpec(string logs, TextWriter output) : Servic
     private const string Settings = $$"""
         {{ShardedProgram.IsChosen}} = on
         akka.cluster { gossip-interval = 200 ms, leader-actions-interval = 200 ms, failure-detector.acceptable-heartbeat-pause = 60 s }
-        akka.cluster.sharding { passivate-idle-entity-after = 3 s, retry-interval = 500 ms }
+        akka.cluster.sharding { state-store-mode = ddata, passivate-idle-entity-after = 3 s, retry-interval = 500 ms }
         akka.coordinated-shutdown {
           default-phase-timeout = 60 s
           phases { cluster-sharding-shutdown-region.timeout = 60 s, cluster-exiting.timeout = 60 s }
