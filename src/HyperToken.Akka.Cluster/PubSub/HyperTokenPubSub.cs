@@ -43,7 +43,7 @@ public sealed class HyperTokenPubSub : IExtension
     /// <summary>Whether this node has left its cluster, or lacks the role in <c>akka.cluster.pub-sub.role</c>. Messages to its mediator are dead letters.</summary>
     public bool IsTerminated => _mediator is null || Cluster.Get(_system).IsTerminated;
 
-    /// <summary>Returns the extension of a node. It starts the node's peer if none runs, so call it after <c>WithHyperToken</c> if you use that.</summary>
+    /// <summary>Returns the extension of a node. It starts the node's peer if none runs, with the host's options if it has any.</summary>
     /// <exception cref="InvalidOperationException">The actor system is no node of a cluster.</exception>
     /// <exception cref="Configuration.HyperTokenConfigurationException">A setting is not allowed.</exception>
     public static HyperTokenPubSub Get(ActorSystem system)
