@@ -17,7 +17,7 @@ namespace HyperToken.Topics;
 /// <param name="Writer">Serializes objects.</param>
 /// <param name="Overflowed">Ends when the network has too many nodes for selective topics.</param>
 internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicReader Reader, TopicWriter Writer, Task Overflowed)
-    : INoSerializationVerificationNeeded
+    : IInternalMessage
 {
     private readonly SubscribedTopics _subscribed = new();
 
@@ -56,7 +56,7 @@ internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicRe
     public void Tell(TopicRequest request) => Actor.Tell(new NodeMessage(request), ActorRefs.Nobody);
 
     /// <summary>Answered by the <see cref="Mediator"/> when the topics have all objects that it was told before.</summary>
-    internal sealed record DrainMediator : INoSerializationVerificationNeeded;
+    internal sealed record DrainMediator : IInternalMessage;
 }
 
 /// <summary>The sums of a peer's topics since their start.</summary>
