@@ -25,6 +25,7 @@ internal sealed class StatusActor : UntypedActor
 
     protected override void OnReceive(object message)
     {
+        message = CompanionEvent.Unwrap(message);
         switch (message)
         {
             case MessageReceived { Body: { Target: null } body } heard when StatusQuestion.TryRead(body) is { } question:

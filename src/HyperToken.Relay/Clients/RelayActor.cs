@@ -94,6 +94,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     protected override void OnReceive(object message)
     {
         _now = _memory.Clock.Now;
+        message = CompanionEvent.Unwrap(message);
         switch (message)
         {
             case IClientEvent happened when _waiting.Count > 0 || (happened is Received && _writer.IsBehind(_now)):

@@ -37,7 +37,7 @@ internal sealed class Subscribers
             if (subscriber.Interest.WantsBatches)
                 (subscriber.Batch ??= []).Add((body, hops));
             else
-                actor.Tell(single ??= new MessageReceived(body.Id, body, hops));
+                actor.Tell(subscriber.Wrap(single ??= new MessageReceived(body.Id, body, hops)));
         }
     }
 
@@ -60,8 +60,8 @@ internal sealed class Subscribers
     public void Tell(IPeerEvent happened)
     {
         Flush();
-        foreach (var actor in _all.Keys)
-            actor.Tell(happened);
+        foreach (var (actor, subscriber) in _all)
+            actor.Tell(subscriber.Wrap(happened));
     }
 
     /// <summary>Tells the peer's companions of an event that the application does not know.</summary>
@@ -70,7 +70,7 @@ internal sealed class Subscribers
         foreach (var (actor, subscriber) in _all)
         {
             if (subscriber.Interest.IsCompanion)
-                actor.Tell(happened);
+                actor.Tell(new CompanionEvent(happened));
         }
     }
 
@@ -83,7 +83,7 @@ internal sealed class Subscribers
         foreach (var (actor, subscriber) in _all)
         {
             if (subscriber.Interest is { IsCompanion: true, OnlyType: null })
-                actor.Tell(new OwnBroadcast(type, payload));
+                actor.Tell(new CompanionEvent(new OwnBroadcast(type, payload)));
         }
     }
 
@@ -92,6 +92,8 @@ internal sealed class Subscribers
         public Interest Interest => interest;
 
         public List<(EnvelopeBody Body, int Hops)>? Batch { get; set; }
+
+        public object Wrap(IPeerEvent happened) => interest.IsCompanion ? new CompanionEvent(happened) : happened;
     }
 }
 
@@ -105,6 +107,13 @@ internal readonly record struct Interest(bool IsCompanion = false, bool WantsBat
 
     /// <summary>Whether a message belongs to relays, topics, status or claims.</summary>
     public static bool IsOfCompanions(string type, string? clientId) => !MessageFilter.IsForApplication(type, clientId);
+}
+
+/// <summary>An event for one of the peer's own actors, which may stop before the peer. The application misses nothing then.</summary>
+internal sealed record CompanionEvent(IPeerEvent Event) : IInternalMessage
+{
+    /// <summary>Returns the event in a message, or the message if it is something else.</summary>
+    public static object Unwrap(object message) => message is CompanionEvent wrapped ? wrapped.Event : message;
 }
 
 /// <summary>The messages that one read of a link has brought.</summary>
