@@ -4,6 +4,7 @@ using Akka.Actor;
 namespace HyperToken.Clustering.Tests;
 
 /// <summary>Answers to <c>AskAsync</c> that come from another node.</summary>
+[Trait("Category", "Slow")]
 public sealed class AnswerTests
 {
     [Fact]

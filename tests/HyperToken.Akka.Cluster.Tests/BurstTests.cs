@@ -3,6 +3,7 @@ using HyperToken.Inspection;
 namespace HyperToken.Clustering.Tests;
 
 /// <summary>A caller that awaits each of many long objects.</summary>
+[Trait("Category", "Slow")]
 public sealed class BurstTests
 {
     private const int ObjectBytes = 16 << 10;

@@ -5,6 +5,7 @@ using HyperToken.Overlay.Topics;
 namespace HyperToken.Clustering.Tests;
 
 /// <summary>Members of a cluster that nobody else can join send no signatures. Whoever needs them later still gets everything.</summary>
+[Trait("Category", "Slow")]
 public sealed class ClosedClusterTests : IAsyncLifetime
 {
     private const string Required = "hypertoken.signatures = required";

@@ -6,6 +6,7 @@ using Akka.Cluster.Tools.PublishSubscribe;
 namespace HyperToken.Clustering.Tests;
 
 /// <summary>Shards and singletons hand over late in a shutdown, so a member's peer works until the member has exited.</summary>
+[Trait("Category", "Slow")]
 public sealed class ExitTests
 {
     private static readonly string[] Phases =
