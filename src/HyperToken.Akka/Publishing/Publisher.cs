@@ -34,7 +34,6 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
     private OutgoingPacks _packs = new();
     private OutgoingPacks _pushed = new();
     private bool _hasMore;
-    private bool _isHeldBack = true;
 
     /// <summary>Whether messages are on their way through the stream, with nothing to hold them back.</summary>
     public bool IsFlowing => _stream is not null && (_lastNotice is null || _hasMore);
@@ -110,8 +109,8 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
         _queue.Open(_admission, room);
 
         // A send buffer that waits for the stream's next demand is full only for a moment.
-        if (_lastNotice is not null && _isHeldBack != !room.IsLeft)
-            _queue.SetHeldBack(_isHeldBack = !room.IsLeft);
+        if (_lastNotice is not null && _queue.IsHeldBack == room.IsLeft)
+            _queue.SetHeldBack(!room.IsLeft);
 
         // Otherwise the next demand or acknowledgement brings the next turn.
         _hasMore = _lastNotice is PackStream.Demand && room.IsLeft && !_queue.TrySleep(self);
