@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Clients;
 
@@ -62,6 +63,12 @@ public sealed class ClientMessage
     /// </summary>
     internal IReadOnlySet<string>? DirectPeerIds { get; init; }
 
+    /// <summary>The numbers by which relays order a member's broadcasts, or null if the message is no post.</summary>
+    internal PostNumbers? Post { get; init; }
+
+    /// <summary>The application's answer to a request for a room, or null if nobody was asked.</summary>
+    internal RoomPermit? Permit { get; private set; }
+
     /// <summary>Detects a message's format from its first byte, even if the message is unreadable.</summary>
     /// <param name="bytes">The message.</param>
     public static MessageFormat FormatOf(ReadOnlySpan<byte> bytes) =>
@@ -104,6 +111,14 @@ public sealed class ClientMessage
     public ServerMessage From(string fromPeerId) => Format == MessageFormat.Json
         ? new ServerMessage(Format, JsonEnvelope.From(_body.Span, _slot, fromPeerId))
         : ServerMessage.Compressible(MessagePackEnvelope.From(_body, _slot, fromPeerId));
+
+    /// <summary>Returns a copy that has a <see cref="Permit"/>.</summary>
+    internal ClientMessage With(RoomPermit permit)
+    {
+        var copy = (ClientMessage)MemberwiseClone();
+        copy.Permit = permit;
+        return copy;
+    }
 }
 
 /// <summary>
@@ -124,6 +139,7 @@ internal struct EnvelopeFields
     public string? PayloadRoomCode;
     public bool IsSignal;
     public IReadOnlySet<string>? DirectPeerIds;
+    public PostNumbers? Post;
 
     /// <summary>Whether the sender uses <c>hypertoken.js</c>.</summary>
     public bool HasModule;
@@ -142,6 +158,7 @@ internal struct EnvelopeFields
             IsSignal = IsSignal,
             RoomCode = PayloadRoomCode ?? RoomCode,
             DirectPeerIds = DirectPeerIds,
+            Post = Post,
         };
 
     /// <summary>Normalises a room code. Returns null if the text cannot be one.</summary>

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
+using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Clients;
 
@@ -107,15 +108,41 @@ internal static class JsonEnvelope
         {
             reader.Read();
             fields.DirectPeerIds = ReadStrings(ref reader);
-
-            // Without the first field, the comma behind it would be left over.
-            if (last > 1)
-                scan.Remove(last, (int)reader.BytesConsumed);
+            RemoveField(reader, ref scan, last);
+        }
+        else if (fields.HasModule && JsonText.Is(reader, "room:post"u8))
+        {
+            reader.Read();
+            fields.Post = ReadPost(reader);
+            reader.Skip();
+            RemoveField(reader, ref scan, last);
         }
         else
         {
             reader.Skip();
         }
+    }
+
+    private static void RemoveField(in Utf8JsonReader reader, ref SenderScan scan, int last)
+    {
+        // Without the first field, the comma behind it would be left over.
+        if (last > 1)
+            scan.Remove(last, (int)reader.BytesConsumed);
+    }
+
+    private static PostNumbers? ReadPost(Utf8JsonReader reader)
+    {
+        Span<ulong> numbers = stackalloc ulong[3];
+        if (reader.TokenType != JsonTokenType.StartArray)
+            return null;
+
+        foreach (ref var number in numbers)
+        {
+            if (!reader.Read() || reader.TokenType != JsonTokenType.Number || !reader.TryGetUInt64(out number))
+                return null;
+        }
+
+        return numbers[1] < numbers[2] ? new PostNumbers { Stay = numbers[0], Previous = numbers[1], Last = numbers[2] } : null;
     }
 
     private static void ReadPayload(ref Utf8JsonReader reader, ref EnvelopeFields fields)

@@ -27,6 +27,9 @@ internal sealed class JsonWriter(int capacity)
     /// <summary>Writes punctuation or other JSON as it is.</summary>
     public void Raw(ReadOnlySpan<byte> json) => _bytes.Write(json);
 
+    /// <summary>Writes a text that is JSON already.</summary>
+    public void Raw(string json) => Encoding.UTF8.GetBytes(json, _bytes);
+
     /// <summary>Writes a string. Lone surrogates are replaced.</summary>
     public void String(string text) => String(Encoding.UTF8.GetBytes(text));
 

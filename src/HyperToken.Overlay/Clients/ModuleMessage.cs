@@ -12,7 +12,7 @@ internal static class ModuleMessage
     /// <summary>Whether a request to enter a room is also one to make it if nobody is in it.</summary>
     public static bool WantsRoomMade(ClientMessage message)
     {
-        if (!TryOpen(message, MaxBytes, out var fields))
+        if (!TryOpen(message, MemberMessage.MaxEntryBytes, out var fields))
             return false;
 
         var payload = fields;

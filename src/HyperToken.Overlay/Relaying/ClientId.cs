@@ -1,3 +1,7 @@
+using System.Buffers.Binary;
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
 using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Overlay.Relaying;
@@ -26,6 +30,16 @@ public static class ClientId
                 id[i] = (char)(digit < 10 ? '0' + (int)digit : 'a' + (int)digit - 10);
             }
         });
+
+    /// <summary>Creates an id that any relay can check against a key, so that the client can prove elsewhere that it is its own.</summary>
+    internal static string Create(ulong home, string key)
+    {
+        var hash = SHA256.HashData(Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{home:x16}{key}")));
+        return Create(PeerId.FromPrefix(home), BinaryPrimitives.ReadUInt64BigEndian(hash));
+    }
+
+    /// <summary>Whether an id was created from a key.</summary>
+    internal static bool IsProvenBy(string id, string key) => TryReadHome(id, out var home) && Create(home, key) == id;
 
     /// <summary>Reads from a client's id which relay the client belongs to.</summary>
     /// <param name="id">The supposed client id.</param>

@@ -1,10 +1,19 @@
 using HyperToken.Overlay.Clients;
+using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>Decides what becomes of the messages of this relay's clients.</summary>
 internal sealed class ClientRouter(
-    RelaySettings settings, ClientList clients, RoomList rooms, RoomRequests requests, ClaimRequests claims, ModuleRequests module, OverlaySender overlay,
+    RelaySettings settings,
+    ClientList clients,
+    RoomList rooms,
+    RoomRequests requests,
+    MemberRequests members,
+    ClaimRequests claims,
+    ModuleRequests module,
+    LetterReceiver letters,
+    OverlaySender overlay,
     RelayCounters counters)
 {
     /// <summary>Answers an unreadable message with an error.</summary>
@@ -48,7 +57,7 @@ internal sealed class ClientRouter(
 
     private void Handle(RelayClient client, ClientMessage message, RelayTurn turn)
     {
-        if (settings.HasRooms && requests.TryHandle(client, message, turn.Now))
+        if (settings.HasRooms && (requests.TryHandle(client, message, turn.Now) || members.TryHandle(client, message, turn)))
             return;
         if (claims.TryHandle(client, message, turn) || module.TryHandle(client, message, turn.Now))
             return;
@@ -60,20 +69,54 @@ internal sealed class ClientRouter(
         }
         else if (message.TargetPeerId is { } target)
         {
-            if (clients.Find(target) is { } receiver)
-                receiver.Send(message.From(client.Id), Urgency.Certain);
-            else
-                overlay.SendTo(target, client, message, turn);
+            SendTo(target, client, message, turn);
         }
         else if (message.IsSignal)
         {
             counters.Unaddressable++;
         }
+        else if (client.Permit?.MayPublish == false || client.Audience is null)
+        {
+            counters.Forbidden++;
+            client.Send(ServerNotices.Error("This client may not broadcast here."), Urgency.Certain);
+        }
         else
         {
-            counters.Broadcasts++;
-            counters.Direct += rooms.AudienceOf(client).Send(message.From(client.Id), Urgency.Broadcast, except: client, message.DirectPeerIds);
-            overlay.Publish(client, message, turn);
+            Broadcast(client, message, turn);
         }
+    }
+
+    private void SendTo(string target, RelayClient client, ClientMessage message, RelayTurn turn)
+    {
+        var letter = new Letter { Target = target, Client = client.Id, Room = client.Room ?? "" };
+        if (client.Member is { } member)
+        {
+            // A page without the member list knows others only by their ids, and they may have moved.
+            letter.Target = rooms.Find(client.Room!)!.Members.Find(target)?.Address ?? target;
+            (letter.Author, letter.User) = (member.Id, member.User);
+        }
+
+        if (client is { Room: null, Permit.MayEnter: false } && target != client.Id)
+            counters.Forbidden++;
+        else if (clients.Find(letter.Target) is { } receiver)
+            letters.Deliver(letter, message, receiver);
+        else
+            overlay.Send(letter, client, message, turn);
+    }
+
+    private void Broadcast(RelayClient client, ClientMessage message, RelayTurn turn)
+    {
+        counters.Broadcasts++;
+        if (client.Member is not null)
+        {
+            members.Broadcast(client, message, turn);
+            return;
+        }
+
+        var forwarded = message.From(client.Id);
+        counters.Direct += client.Room is { } code
+            ? rooms.Find(code)!.TellAll(forwarded, Urgency.Broadcast, except: client, message.DirectPeerIds)
+            : rooms.Lobby.Send(forwarded, Urgency.Broadcast, except: client, message.DirectPeerIds);
+        overlay.Publish(client, message, place: null, turn);
     }
 }

@@ -29,6 +29,7 @@ internal sealed class ModuleRequests(RelaySettings settings, RelayCounters count
             writer.Raw(Settings.Ice.ToJson(client.Id, now.ToDate(TimeOrigin)));
         }
 
+        writer.Field(",\"key\":"u8, client.Key ?? "");
         writer.Raw(",\"rateLimit\":"u8);
         if (Settings.RateLimit is var (maxMessages, window))
         {

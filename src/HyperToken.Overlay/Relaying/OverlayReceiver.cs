@@ -19,6 +19,7 @@ internal sealed class OverlayReceiver(
     RoomList rooms,
     ClientRouter router,
     RemoteRelayList relays,
+    SyncQueue sync,
     LetterSender letterSender,
     LetterReceiver letterReceiver,
     RelayCounters counters)
@@ -42,8 +43,13 @@ internal sealed class OverlayReceiver(
     }
 
     /// <summary>Passes on the broadcast of a peer that is not a relay, or of the application of this relay's own peer.</summary>
-    public void HearPeer(in PeerId peer, string type, ReadOnlyMemory<byte> payload) =>
-        Say(PeerMessage.TryCreate(type, payload, peer.ToString()), rooms.Lobby);
+    public void HearPeer(in PeerId peer, string type, ReadOnlyMemory<byte> payload)
+    {
+        if (PeerMessage.TryCreate(type, payload, peer.ToString()) is { } message)
+            rooms.Lobby.Send(message, Urgency.Broadcast);
+        else
+            counters.Refused++;
+    }
 
     /// <summary>Stops waiting for broadcasts that are missing for too long.</summary>
     public void Advance(RelayTurn turn) => _order.Advance(turn.Now, message => HearBroadcast(message, turn));
@@ -52,7 +58,7 @@ internal sealed class OverlayReceiver(
     {
         if (message.PeerLetter is { } letter)
             letterReceiver.Hear(letter, from.Origin);
-        else if (message.Letters is { } letters && relays.SenderOf(from) is { } relay)
+        else if (message.Letters is { } letters && relays.SenderOf(from, turn.Now) is { } relay)
             letterReceiver.Hear(letters, relay, turn.Now);
     }
 
@@ -60,7 +66,7 @@ internal sealed class OverlayReceiver(
     {
         if (RelayComponent.IsBetweenRelays(message))
         {
-            if (TryOpen(message, out var opened) && relays.SenderOf(message) is { } relay)
+            if (TryOpen(message, out var opened) && relays.SenderOf(message, turn.Now) is { } relay)
                 HearRelay(opened, relay, turn);
         }
         else if (message.Type is TopicMessage.MessageType or StatusQuestion.MessageType or ClaimConflict.MessageType)
@@ -70,8 +76,9 @@ internal sealed class OverlayReceiver(
         else if (message.ClientId is { } client)
         {
             // This notes that the relay is still there.
-            var relay = relays.SenderOf(message);
-            HearClient(client, message.Payload, message.Origin, relay, rooms.Lobby);
+            var relay = relays.SenderOf(message, turn.Now);
+            if (Read(client, message.Payload, message.Origin, relay) is { } said)
+                counters.Direct += rooms.Lobby.Send(said.From(client), Urgency.Broadcast, direct: said.DirectPeerIds);
         }
         else
         {
@@ -95,28 +102,44 @@ internal sealed class OverlayReceiver(
                 router.DecideRoomRequests(turn);
                 break;
             case RelayMessage.SaysOneofCase.Farewell:
-                relays.Forget(relay);
+                relays.Forget(relay, Departure.Cut, turn.Now);
                 break;
-            case RelayMessage.SaysOneofCase.Room when rooms.TryFind(message.Room.Room, out var room):
-                HearClient(message.Room.Client, message.Room.Message.Memory, relay.Id, relay, room.Own);
+            case RelayMessage.SaysOneofCase.Room:
+                HearRoom(message.Room, relay, turn.Now);
+                break;
+            case RelayMessage.SaysOneofCase.Writes when message.Writes.Place is { } place:
+                sync.Note(relay, place, isNext: true);
+                rooms.Merge(message.Writes, turn.Now);
                 break;
         }
     }
 
-    /// <summary>Passes on what a client of another relay has broadcast.</summary>
-    private void HearClient(string client, ReadOnlyMemory<byte> bytes, in PeerId origin, RemoteRelay? relay, Audience audience)
+    /// <summary>Passes on what a client of another relay has broadcast to its room.</summary>
+    private void HearRoom(RoomBroadcast broadcast, RemoteRelay relay, Instant now)
     {
-        var hasModule = relay?.Clients.GetValueOrDefault(client)?.ModuleVersion > 0;
-        var message = RemoteMessage.TryRead(client, bytes, origin, settings.MaxUnpackedBytes, hasModule);
-        Say(message?.From(client), audience, message?.DirectPeerIds);
+        if (broadcast.Place is { } place)
+            sync.Note(relay, place, isNext: true);
+        if (rooms.Find(broadcast.Room) is not { } room
+            || Read(broadcast.Client, broadcast.Message.Memory, relay.Id, relay, isMember: broadcast.Author.Length > 0) is not { } said)
+            return;
+
+        var message = said.From(broadcast.Client);
+        if (broadcast.Author.Length == 0)
+            counters.Direct += room.TellAll(message, Urgency.Broadcast, direct: said.DirectPeerIds);
+        else if (broadcast is { Place: not null, Post: not null })
+            rooms.Post(room, RoomPost.Of(broadcast, message, said.DirectPeerIds), isOwn: false, now);
+        else
+            room.Tell(broadcast.Author, broadcast.User, message, said.DirectPeerIds);
+
+        rooms.Settle(room, now);
     }
 
-    private void Say(ServerMessage? message, Audience audience, IReadOnlySet<string>? direct = null)
+    private ClientMessage? Read(string client, ReadOnlyMemory<byte> bytes, in PeerId origin, RemoteRelay? relay, bool isMember = false)
     {
-        if (message is null)
-            counters.Refused++;
-        else
-            counters.Direct += audience.Send(message, Urgency.Broadcast, direct: direct);
+        var hasModule = isMember || relay?.Clients.GetValueOrDefault(client)?.ModuleVersion > 0;
+        var message = RemoteMessage.TryRead(client, bytes, origin, settings.MaxUnpackedBytes, hasModule);
+        counters.Refused += message is null ? 1 : 0;
+        return message;
     }
 
     private bool TryOpen(EnvelopeBody message, [NotNullWhen(true)] out RelayMessage? opened)

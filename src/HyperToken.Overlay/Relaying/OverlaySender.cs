@@ -16,44 +16,70 @@ internal sealed class OverlaySender(
     /// <summary>The maximum overhead in bytes of wrapping a client's message for another relay: ids, a room and their lengths.</summary>
     private const int MaxWrapping = 200;
 
-    private readonly int _maxBytes = settings.MaxPayloadBytes - MaxWrapping;
-
     /// <summary>Broadcasts a client's message to its room, or to everybody if it is in none.</summary>
-    public void Publish(RelayClient client, ClientMessage message, RelayTurn turn)
+    /// <param name="client">The sender.</param>
+    /// <param name="message">The message.</param>
+    /// <param name="place">Its place in this relay's stream, if it is a post.</param>
+    /// <param name="turn">The current turn.</param>
+    public void Publish(RelayClient client, ClientMessage message, Place? place, RelayTurn turn)
     {
-        if (message.Bytes.Length > _maxBytes)
-        {
-            if (relays.Count > 0)
-                RefuseTooLong(message, client);
-
+        if (!Fits(client, message))
             return;
-        }
 
         presence.PublishChanges(turn);
         if (client.Room is null)
+        {
             turn.Output.Publish(TypeOf(message), message.Bytes, client.Id);
-        else if (relays.Count > 0)
-            turn.Publish(new RelayMessage { Room = new() { Room = client.Room, Client = client.Id, Message = ContentOf(message) } });
+        }
+        else if (relays.HasKnownAny)
+        {
+            var broadcast = new RoomBroadcast { Room = client.Room, Client = client.Id, Message = ContentOf(message) };
+            if (client.Member is { } member)
+                (broadcast.Author, broadcast.User, broadcast.Place, broadcast.Post) = (member.Id, member.User, place, message.Post);
+
+            turn.Publish(new RelayMessage { Room = broadcast });
+        }
+    }
+
+    /// <summary>Broadcasts a member's writes.</summary>
+    public void Publish(RelayClient client, ClientMessage message, RoomWrites writes, RelayTurn turn)
+    {
+        presence.PublishChanges(turn);
+        if (relays.HasKnownAny && Fits(client, message))
+            turn.Publish(new RelayMessage { Writes = writes });
     }
 
     /// <summary>Sends a client's message to a peer or to a client of another relay.</summary>
-    public void SendTo(string target, RelayClient client, ClientMessage message, RelayTurn turn)
+    public void Send(Letter letter, RelayClient client, ClientMessage message, RelayTurn turn)
     {
-        if (PeerId.TryParse(target, out var peer))
+        letter.Message = ContentOf(message);
+        if (PeerId.TryParse(letter.Target, out var peer))
             turn.Output.SendFor(client.Id, peer, TypeOf(message), message.Bytes);
-        else if (!ClientId.TryReadHome(target, out var home) || home == self.Prefix)
+        else if (!ClientId.TryReadHome(letter.Target, out var home) || home == self.Prefix)
             counters.Unaddressable++;
-        else if (message.Bytes.Length > _maxBytes)
+        else if (message.Bytes.Length > MaxBytesOf(client))
             RefuseTooLong(message, client);
         else
-            letters.Send(home, new Letter { Target = target, Client = client.Id, Message = ContentOf(message) }, turn);
+            letters.Send(home, letter, turn);
+    }
+
+    private int MaxBytesOf(RelayClient client) =>
+        settings.MaxPayloadBytes - MaxWrapping - (client.Member is { } member ? member.CalculateSize() - member.Me.Length : 0);
+
+    private bool Fits(RelayClient client, ClientMessage message)
+    {
+        var fits = message.Bytes.Length <= MaxBytesOf(client);
+        if (!fits && relays.Count > 0)
+            RefuseTooLong(message, client);
+
+        return fits;
     }
 
     private void RefuseTooLong(ClientMessage message, RelayClient client)
     {
         counters.LettersLost++;
         counters.TooLong++;
-        var error = $"The message is too long for clients of other relays: {message.Bytes.Length} bytes; allowed: {_maxBytes}.";
+        var error = $"The message is too long for clients of other relays: {message.Bytes.Length} bytes; allowed: {MaxBytesOf(client)}.";
         client.Send(ServerNotices.Error(error), Urgency.Certain);
     }
 

@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Clients;
+using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
@@ -14,6 +15,8 @@ public sealed class RelayClient
         Port = port;
         ModuleVersion = port.ModuleVersion;
         HasClaims = HasModule || port.HasClaims;
+        Traits = (port as IClientTraits)?.Traits ?? new ClientTraits();
+        Permit = Traits.Lobby;
     }
 
     /// <summary>The client's id, by which others address it.</summary>
@@ -33,6 +36,26 @@ public sealed class RelayClient
 
     /// <summary>Whether the client can make and find claims. For all others, the types of these requests have no meaning.</summary>
     internal bool HasClaims { get; }
+
+    internal ClientTraits Traits { get; set; }
+
+    /// <summary>The key from which its id was made, or null if it knows nothing of rooms that relays keep.</summary>
+    internal string? Key { get; init; }
+
+    /// <summary>Who it is in its room, if the relays keep that for it. It must not be changed.</summary>
+    internal MemberState? Member { get; set; }
+
+    /// <summary>Whether it gets its room's news. After a loss of its connection, it gets none until it has named its positions.</summary>
+    internal bool IsListening { get; set; }
+
+    /// <summary>What the application allows it where it is, or null if the application decides nothing.</summary>
+    internal RoomPermit? Permit { get; set; }
+
+    /// <summary>How it has gone, or would if it went now.</summary>
+    internal Departure Departure { get; set; } = Departure.Cut;
+
+    /// <summary>The clients with which it is told what happens. Null while it is in no room, and not in the lobby either.</summary>
+    internal Audience? Audience { get; set; }
 
     /// <summary>What the client does with claims, or null if it has done nothing yet.</summary>
     internal ClaimAccount? Claims { get; set; }
@@ -65,6 +88,33 @@ public sealed class RelayClient
 
     /// <summary>Sends several messages that must arrive, perhaps without the one at an index.</summary>
     internal void Send(MessageBatch messages, int except = -1) => Port.Send(messages, except, Format);
+}
+
+/// <summary>What a client has said or shown as it connected.</summary>
+internal sealed record ClientTraits
+{
+    /// <summary>Whether it can have the relays keep its room.</summary>
+    public bool CanBeMember { get; init; }
+
+    /// <summary>Whether it is about to enter a room, and wants to hear of nobody elsewhere.</summary>
+    public bool SkipsLobby { get; init; }
+
+    /// <summary>Whether it is code in the relay's own process. Nobody checks its permissions, and it never is a room's host.</summary>
+    public bool IsServer { get; init; }
+
+    /// <summary>The authenticated user, or empty.</summary>
+    public string User { get; init; } = "";
+
+    /// <summary>What the application allows it outside rooms, or null if the application decides nothing.</summary>
+    public RoomPermit? Lobby { get; init; }
+
+    public bool StartsInLobby => !SkipsLobby && Lobby?.MayEnter != false;
+}
+
+/// <summary>A port that knows more of its client than <see cref="IClientPort"/> tells.</summary>
+internal interface IClientTraits
+{
+    ClientTraits Traits { get; }
 }
 
 /// <summary>Sends messages to one client of a relay.</summary>

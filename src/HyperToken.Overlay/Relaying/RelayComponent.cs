@@ -1,3 +1,4 @@
+using System.Globalization;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Clients;
@@ -21,7 +22,9 @@ public sealed class RelayComponent
     private readonly PeerId _self;
     private readonly Func<ulong> _secrets;
     private readonly ClientList _clients = new();
-    private readonly RoomList _rooms = new();
+    private readonly RoomList _rooms;
+    private readonly RelayStart _start;
+    private readonly RoomSync _sync;
     private readonly RoomRequests _roomRequests;
     private readonly SessionList _sessions;
     private readonly ModuleRequests _module;
@@ -44,18 +47,24 @@ public sealed class RelayComponent
         _self = self;
         _secrets = secrets;
         _sessions = new SessionList(settings.ResumeLimit, Counters);
-        _presence = new PresencePublisher(settings, _clients);
-        _remoteClients = new RemoteClientList(settings, _clients, _rooms, Counters);
-        _letterReceiver = new LetterReceiver(settings, _clients, _presence, Counters);
-        _relays = new RemoteRelayList(settings, _presence, _remoteClients, _letterReceiver, Counters);
         _module = new ModuleRequests(settings, Counters);
+        var stream = new OwnStream(secrets);
+        var syncs = new SyncQueue();
+        _presence = new PresencePublisher(settings, _clients, stream);
+        _rooms = new RoomList(settings, _clients, _presence, Counters);
+        _remoteClients = new RemoteClientList(settings, _clients, _rooms, syncs, Counters);
+        _letterReceiver = new LetterReceiver(settings, _clients, _rooms, _presence, syncs, Counters);
+        _relays = new RemoteRelayList(settings, _presence, _remoteClients, _letterReceiver, syncs, Counters);
         _claims = new ClaimRequests(_clients, secrets, Counters);
         _greeter = new Greeter(_clients, _remoteClients, _relays, _module, secrets);
         _letterSender = new LetterSender(settings, _presence, _relays, Counters);
-        _roomRequests = new RoomRequests(settings, secrets, _rooms, _presence, _relays);
+        _start = new RelayStart(settings, _relays, syncs, _rooms);
+        _sync = new RoomSync(settings, _rooms, syncs, _start, _letterSender, Counters);
         var sender = new OverlaySender(self, settings, _presence, _relays, _letterSender, Counters);
-        _router = new ClientRouter(settings, _clients, _rooms, _roomRequests, _claims, _module, sender, Counters);
-        _overlay = new OverlayReceiver(settings, _rooms, _router, _relays, _letterSender, _letterReceiver, Counters);
+        var members = new MemberRequests(settings, secrets, _rooms, stream, _module, sender, Counters);
+        _roomRequests = new RoomRequests(settings, secrets, _rooms, members, _start, _relays, Counters);
+        _router = new ClientRouter(settings, _clients, _rooms, _roomRequests, members, _claims, _module, _letterReceiver, sender, Counters);
+        _overlay = new OverlayReceiver(settings, _rooms, _router, _relays, syncs, _letterSender, _letterReceiver, Counters);
     }
 
     /// <summary>The number of connected clients.</summary>
@@ -83,6 +92,9 @@ public sealed class RelayComponent
     /// <summary>Whether the relay's peer has no link. Nobody would hear a heartbeat then, and it is most of what an idle relay does.</summary>
     internal bool IsAlone { get; set; }
 
+    /// <summary>The rooms of the network.</summary>
+    internal RoomList Rooms => _rooms;
+
     /// <summary>The relay's counters.</summary>
     public RelayCounters Counters { get; } = new();
 
@@ -94,6 +106,9 @@ public sealed class RelayComponent
         _letterReceiver.NextDeadline,
         _presence.NextDeadline,
         _greeter.NextDeadline,
+        _rooms.NextDeadline,
+        _start.NextDeadline,
+        _sync.NextDeadline,
         _sessions.NextDeadline);
 
     /// <summary>Whether a message is internal to relays. Peers forward such messages but do not pass them to their application.</summary>
@@ -115,14 +130,15 @@ public sealed class RelayComponent
     public IReadOnlyList<RelayClient> Connect(IReadOnlyList<IClientPort> ports, Instant now)
     {
         ArgumentNullException.ThrowIfNull(ports);
-        var newcomers = ports.Select(port => new RelayClient(ClientId.Create(_self, _secrets()), port)).ToArray();
+        var newcomers = ports.Select(CreateClient).ToArray();
         _greeter.Welcome(newcomers, now);
         _rooms.Lobby.Send(new MessageBatch(newcomers.Select(client => client.Joined)));
         foreach (var client in newcomers)
         {
             _clients.Add(client);
-            _rooms.Lobby.Add(client);
             _presence.Note(client, now);
+            if (client.Traits.StartsInLobby)
+                _rooms.Lobby.Add(client);
         }
 
         _greeter.Introduce(newcomers);
@@ -144,7 +160,7 @@ public sealed class RelayComponent
             _presence.Note(client, now, hasLeft: true);
         }
 
-        _rooms.Remove(gone);
+        _rooms.Remove(gone, now);
     }
 
     /// <summary>Lets a client come back that has just connected.</summary>
@@ -212,7 +228,9 @@ public sealed class RelayComponent
     public void Hear(EnvelopeBody message, Instant now, IRelayOutput output)
     {
         ArgumentNullException.ThrowIfNull(message);
-        _overlay.Hear(message, new RelayTurn(now, output));
+        var turn = new RelayTurn(now, output);
+        _overlay.Hear(message, turn);
+        Synchronize(turn);
     }
 
     /// <summary>Passes on what the application of this relay's own peer has broadcast.</summary>
@@ -268,11 +286,13 @@ public sealed class RelayComponent
     {
         var turn = new RelayTurn(now, output);
         _overlay.Advance(turn);
+        _rooms.Advance(now);
+        Synchronize(turn);
         _router.DecideRoomRequests(turn);
         _letterSender.Advance(turn);
         _letterReceiver.Advance(now);
         _presence.Advance(turn, IsAlone);
-        _relays.ForgetSilent();
+        _relays.ForgetSilent(now);
         _greeter.Advance(now);
         Disconnect(_sessions.ExpiredAt(now), now);
     }
@@ -283,4 +303,23 @@ public sealed class RelayComponent
 
     /// <summary>Tells new clients the rate limit and the TURN servers of other settings.</summary>
     internal void Reload(RelaySettings settings) => _module.Settings = settings;
+
+    /// <summary>Has clients wait for their rooms until the relay knows those of its network. Call it before the first client connects.</summary>
+    internal void ExpectRelays(Instant now) => _start.BeginLearning(now);
+
+    private RelayClient CreateClient(IClientPort port)
+    {
+        if (port is not IClientTraits { Traits.CanBeMember: true })
+            return new RelayClient(ClientId.Create(_self, _secrets()), port);
+
+        var key = string.Create(CultureInfo.InvariantCulture, $"{_secrets():x16}{_secrets():x16}");
+        return new RelayClient(ClientId.Create(_self.Prefix, key), port) { Key = key };
+    }
+
+    private void Synchronize(RelayTurn turn)
+    {
+        _sync.Advance(turn);
+        if (_start.Advance(turn.Now, IsAlone))
+            _router.DecideRoomRequests(turn);
+    }
 }

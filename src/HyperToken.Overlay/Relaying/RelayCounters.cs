@@ -59,6 +59,15 @@ public sealed class RelayCounters
     /// <summary>Those of them that were refused, because the client or all clients together had made too many.</summary>
     public long ClaimRequestsRefused { get; internal set; }
 
+    /// <summary>Requests to enter, publish or write that the application does not allow.</summary>
+    internal long Forbidden { get; set; }
+
+    /// <summary>Requests for rooms, changes of <c>me</c> and writes that exceeded a limit of <see cref="RoomSettings"/>.</summary>
+    internal long OverLimit { get; set; }
+
+    /// <summary>Posts that came a second time, because their authors had changed relays. They were not passed on.</summary>
+    internal long PostsRepeated { get; set; }
+
     /// <summary>Returns a copy for reports.</summary>
     public RelayCounters Copy() => (RelayCounters)MemberwiseClone();
 }

@@ -13,6 +13,9 @@ public sealed record RelaySettings
     /// <summary>Whether clients can create rooms. If not, messages about rooms are forwarded like any other.</summary>
     public bool HasRooms { get; init; } = true;
 
+    /// <summary>Limits for what the relay keeps of rooms.</summary>
+    public RoomSettings Rooms { get; init; } = new();
+
     /// <summary>
     /// The number of clients in the network up to which a relay announces clients of other relays to its own, at least 0. It
     /// decides when a client joins, and the decision holds until that client leaves, even for clients that join later.

@@ -43,6 +43,7 @@ internal sealed class SessionList(TimeSpan resumeLimit, RelayCounters counters)
             return false;
 
         client.Port = new AwayPort(now + resumeLimit, counters);
+        (client.IsListening, client.Departure) = (false, Departure.Overdue);
         return _away.Add(client);
     }
 
@@ -64,6 +65,8 @@ internal sealed class SessionList(TimeSpan resumeLimit, RelayCounters counters)
         _away.Remove(client);
         previous = client.Port;
         (client.Port, client.Format) = (port, MessageFormat.Json);
+        (client.IsListening, client.Departure) = (false, Departure.Cut);
+        client.Traits = (port as IClientTraits)?.Traits ?? client.Traits;
         return true;
     }
 

@@ -9,7 +9,8 @@ namespace HyperToken.Overlay.Relaying;
 /// that its sender has come or changed its room. It waits for that news instead of bringing it: otherwise a room would be told that
 /// a client has left before it gets the client's last words, which are also a broadcast.
 /// </summary>
-internal sealed class LetterReceiver(RelaySettings settings, ClientList clients, PresencePublisher presence, RelayCounters counters)
+internal sealed class LetterReceiver(
+    RelaySettings settings, ClientList clients, RoomList rooms, PresencePublisher presence, SyncQueue sync, RelayCounters counters)
 {
     /// <summary>The relays whose messages wait.</summary>
     private readonly HashSet<RemoteRelay> _early = [];
@@ -41,7 +42,7 @@ internal sealed class LetterReceiver(RelaySettings settings, ClientList clients,
         while (relay.Early.Next(relay.Version, now) is { } letters)
         {
             foreach (var letter in letters.Letters_)
-                Deliver(letter.Target, RemoteMessage.TryRead(letter.Client, letter.Message.Memory, relay.Id, settings.MaxUnpackedBytes)?.From(letter.Client));
+                Open(letter, relay);
         }
 
         if (relay.Early.NextDeadline == Instant.Never)
@@ -55,6 +56,44 @@ internal sealed class LetterReceiver(RelaySettings settings, ClientList clients,
     {
         foreach (var relay in _early.Where(relay => relay.Early.NextDeadline <= now).ToArray())
             HandOver(relay, now);
+    }
+
+    /// <summary>Gives a client's message to a client of this relay.</summary>
+    /// <param name="letter">Says who has sent it, and from which room.</param>
+    /// <param name="message">The message.</param>
+    /// <param name="receiver">The receiver.</param>
+    public void Deliver(Letter letter, ClientMessage message, RelayClient receiver)
+    {
+        var isNeighbour = letter.Room == (receiver.Room ?? "");
+        var isEcho = letter.Client == receiver.Id;
+        if (receiver.Permit is { } permit && !isEcho && !(isNeighbour && permit.MayEnter))
+        {
+            counters.Forbidden++;
+        }
+        else if (receiver is { Member: not null, Room: { } code } && letter.Author.Length > 0 && isNeighbour && !isEcho)
+        {
+            // Pages expect to hear that a member has joined before they hear the member.
+            if (rooms.Find(code)!.News is { OwesMemberChange: true } news)
+                news.Flush();
+
+            receiver.Send(RoomNotices.Letter(letter.Author, letter.User, message.From(letter.Client)), Urgency.Certain);
+        }
+        else
+        {
+            receiver.Send(message.From(letter.Client), Urgency.Certain);
+        }
+    }
+
+    private void Open(Letter letter, RemoteRelay relay)
+    {
+        if (letter.IsSync)
+            sync.Add(relay, letter.Message);
+        else if (RemoteMessage.TryRead(letter.Client, letter.Message.Memory, relay.Id, settings.MaxUnpackedBytes) is not { } message)
+            counters.Refused++;
+        else if (clients.Find(letter.Target) is { } receiver)
+            Deliver(letter, message, receiver);
+        else
+            counters.Unaddressable++;
     }
 
     private void Deliver(string target, ServerMessage? message)

@@ -48,16 +48,19 @@ internal sealed class Greeter(ClientList own, RemoteClientList remote, RemoteRel
         var count = own.Count + remote.Announced.Count;
         client.Send(module.Complete(ServerNotices.Welcome(client.Id, count, OtherRelays(), isResumed: true), client, now), Urgency.Certain);
         Introduce([client]);
-        if (client.Room is { } room)
+
+        // A member asks for its room again, because it has to name its positions.
+        if (client is { Room: { } room, Member: null })
             client.Send(ServerNotices.RoomJoined(room), Urgency.Certain);
     }
 
-    /// <summary>Tells clients about all others.</summary>
+    /// <summary>Tells clients about all others, if they begin in the lobby.</summary>
     public void Introduce(IReadOnlyList<RelayClient> newcomers)
     {
-        var remotes = new MessageBatch(remote.Announced.Select(other => other.Joined));
-        foreach (var client in newcomers)
+        MessageBatch? remotes = null;
+        foreach (var client in newcomers.Where(client => client.Traits.StartsInLobby))
         {
+            remotes ??= new MessageBatch(remote.Announced.Select(other => other.Joined));
             own.Introduce(client);
             if (remotes.Count > 0)
                 client.Send(remotes);

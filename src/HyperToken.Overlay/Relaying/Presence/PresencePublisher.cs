@@ -6,12 +6,12 @@ namespace HyperToken.Overlay.Relaying;
 /// Tells the other relays which clients this one has. It publishes and numbers the changes. A relay that has missed some asks for
 /// the whole roster, which is also broadcast and therefore arrives in order with the changes.
 /// </summary>
-internal sealed class PresencePublisher(RelaySettings settings, ClientList clients)
+internal sealed class PresencePublisher(RelaySettings settings, ClientList clients, OwnStream stream)
 {
     /// <summary>The minimum time between two rosters of one relay.</summary>
     public static readonly TimeSpan RosterInterval = TimeSpan.FromSeconds(1);
 
-    private const int ClientsPerMessage = 4000;
+    private const int MaxMessageBytes = 256 << 10;
 
     /// <summary>The maximum delay before changes are published. They are also published before any other message.</summary>
     private static readonly TimeSpan ChangesWait = TimeSpan.FromMilliseconds(20);
@@ -40,10 +40,17 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
         _changes.Add(StateOf(client, hasLeft));
     }
 
+    /// <summary>Records that a member has entered its room elsewhere. The others may hear of this before they hear of that entry.</summary>
+    public void NoteMoved(RelayClient client, Instant now)
+    {
+        Note(client, now);
+        (_changes[^1].IsLost, _changes[^1].MayReturn) = (true, true);
+    }
+
     /// <summary>Publishes pending changes now, so that receivers of the next message know the client that sent it, and its room.</summary>
     public void PublishChanges(RelayTurn turn)
     {
-        foreach (var changes in _changes.Chunk(ClientsPerMessage))
+        foreach (var changes in PagesOf(_changes))
             turn.Publish(new RelayMessage { Presence = new Presence { Version = ++Version, Changes = { changes } } });
 
         _changes.Clear();
@@ -70,14 +77,14 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
         Heartbeats++;
         _heartbeatAt = turn.Now + settings.HeartbeatInterval;
         if (!isAlone)
-            turn.Publish(new RelayMessage { Presence = new Presence { Version = Version, Address = settings.Address } });
+            turn.Publish(new RelayMessage { Presence = new Presence { Version = Version, Address = settings.Address, Place = stream.End } });
     }
 
     private void PublishRoster(RelayTurn turn)
     {
         PublishChanges(turn);
         (_rosterAt, _nextRosterAt) = (Instant.Never, turn.Now + RosterInterval);
-        var pages = clients.All.Select(client => StateOf(client)).Chunk(ClientsPerMessage).DefaultIfEmpty([]).ToArray();
+        var pages = PagesOf(clients.All.Select(client => StateOf(client))).DefaultIfEmpty([]).ToArray();
         for (var i = 0; i < pages.Length; i++)
         {
             var page = new Roster { Version = Version, Page = (uint)i, IsLast = i == pages.Length - 1, Clients = { pages[i] } };
@@ -85,6 +92,17 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
         }
     }
 
-    private static ClientState StateOf(RelayClient client, bool hasLeft = false) =>
-        new() { Id = client.Id, Room = client.Room ?? string.Empty, HasLeft = hasLeft, Module = client.ModuleVersion };
+    private IEnumerable<List<ClientState>> PagesOf(IEnumerable<ClientState> states) =>
+        Pages.Of(states, Math.Min(MaxMessageBytes, settings.MaxPayloadBytes / 2));
+
+    private static ClientState StateOf(RelayClient client, bool hasLeft = false) => new()
+    {
+        Id = client.Id,
+        Room = client.Room ?? string.Empty,
+        HasLeft = hasLeft,
+        Module = client.ModuleVersion,
+        Member = hasLeft ? null : client.Member,
+        MayReturn = hasLeft && client.Member is not null && client.Departure.Grace > TimeSpan.Zero,
+        IsLost = hasLeft && client.Member is not null && client.Departure.IsLost,
+    };
 }

@@ -7,7 +7,7 @@ namespace HyperToken.Overlay.Relaying;
 /// The clients of all other relays. It tells this relay's clients when one of them comes or leaves, but only while the network is
 /// small. Members of a room are told in any case.
 /// </summary>
-internal sealed class RemoteClientList(RelaySettings settings, ClientList own, RoomList rooms, RelayCounters counters)
+internal sealed class RemoteClientList(RelaySettings settings, ClientList own, RoomList rooms, SyncQueue sync, RelayCounters counters)
 {
     /// <summary>The clients that the lobby was told about, and so must be told about when they leave.</summary>
     private readonly HashSet<RemoteClient> _announced = [];
@@ -19,34 +19,42 @@ internal sealed class RemoteClientList(RelaySettings settings, ClientList own, R
     public IReadOnlyCollection<RemoteClient> Announced => _announced;
 
     /// <summary>Applies what a relay reports about one of its clients.</summary>
-    public void Apply(ClientState state, RemoteRelay relay)
+    public void Apply(ClientState state, RemoteRelay relay, Instant now)
     {
         var room = state.Room.Length == 0 ? null : state.Room;
+        var departure = state.MayReturn ? Departure.Cut : state.IsLost ? Departure.Overdue : Departure.Goodbye;
         if (relay.Clients.TryGetValue(state.Id, out var client))
         {
             if (state.HasLeft)
             {
                 relay.Clients.Remove(state.Id);
-                Remove(client);
-            }
-            else if (client.Room != room)
-            {
-                rooms.Move(client, room);
+                Remove(client, departure, now);
+                return;
             }
         }
         else if (!state.HasLeft && relay.Clients.Count < settings.MaxRemoteClients)
         {
             relay.Clients.Add(state.Id, client = new RemoteClient(state.Id, state.Module));
             Add(client);
-            rooms.Move(client, room);
         }
+        else
+        {
+            return;
+        }
+
+        // A room that is deserted at one relay can get a newcomer at another, before that knows. Only one of them has the state then.
+        var member = room is null ? null : state.Member;
+        if (member is not null && member.Entry != client.Member?.Entry && member.FoundState != rooms.HasState(room!))
+            sync.Want(relay);
+
+        rooms.Move(client, room, member, departure, now);
     }
 
     /// <summary>Removes all clients of a relay that is gone.</summary>
-    public void RemoveAll(RemoteRelay relay)
+    public void RemoveAll(RemoteRelay relay, Departure departure, Instant now)
     {
         foreach (var client in relay.Clients.Values)
-            Remove(client);
+            Remove(client, departure, now);
 
         relay.Clients.Clear();
     }
@@ -64,11 +72,11 @@ internal sealed class RemoteClientList(RelaySettings settings, ClientList own, R
         rooms.Lobby.Send(client.Joined, Urgency.Certain);
     }
 
-    private void Remove(RemoteClient client)
+    private void Remove(RemoteClient client, Departure departure, Instant now)
     {
         Count--;
         var wasInRoom = client.Room is not null;
-        rooms.Move(client, code: null);
+        rooms.Move(client, code: null, member: null, departure, now);
         if (_announced.Remove(client) && !wasInRoom)
             rooms.Lobby.Send(ServerNotices.PeerLeft(client.Id), Urgency.Certain);
     }

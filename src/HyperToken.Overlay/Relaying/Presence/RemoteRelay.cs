@@ -40,6 +40,18 @@ internal sealed class RemoteRelay
 
     /// <summary>The sequence number of the last batch from this relay, to detect repeated ones.</summary>
     public ulong LastLetters { get; set; }
+
+    /// <summary>The highest version of its list of clients that the relay has named, or null if it has named none yet.</summary>
+    public ulong? NamedVersion { get; set; }
+
+    /// <summary>Whether its clients are known.</summary>
+    public bool IsKnown => NamedVersion <= Version;
+
+    /// <summary>The last place in its stream that this relay has heard of. Null if none, as with relays that keep no rooms.</summary>
+    public Place? Place { get; set; }
+
+    /// <summary>The number of the copy that the relay is fetching from this one, and its remaining pages.</summary>
+    public (ulong Number, IEnumerator<SyncPage> Pages)? Copy { get; set; }
 }
 
 /// <summary>A client of another relay.</summary>
@@ -59,6 +71,9 @@ internal sealed class RemoteClient
 
     /// <summary>The client's room, or null.</summary>
     public string? Room { get; set; }
+
+    /// <summary>Who it is in its room, if the relays keep that for it.</summary>
+    public MemberState? Member { get; set; }
 }
 
 /// <summary>A relay's roster while some of its pages are missing.</summary>

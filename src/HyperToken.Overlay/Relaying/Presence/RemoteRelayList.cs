@@ -7,13 +7,19 @@ namespace HyperToken.Overlay.Relaying;
 
 /// <summary>The other relays of the network, and what they say about their clients.</summary>
 internal sealed class RemoteRelayList(
-    RelaySettings settings, PresencePublisher publisher, RemoteClientList clients, LetterReceiver letters, RelayCounters counters)
+    RelaySettings settings, PresencePublisher publisher, RemoteClientList clients, LetterReceiver letters, SyncQueue sync,
+    RelayCounters counters)
 {
     /// <summary>The relays by the first 64 bits of their ids, which all ids of their clients share.</summary>
     private readonly Dictionary<ulong, RemoteRelay> _relays = [];
 
     /// <summary>The number of relays.</summary>
     public int Count => _relays.Count;
+
+    public IReadOnlyCollection<RemoteRelay> All => _relays.Values;
+
+    /// <summary>Whether there has ever been another relay. It may only be cut off, and then gets by repair what is published.</summary>
+    public bool HasKnownAny { get; private set; }
 
     /// <summary>The addresses at which clients can connect to other relays.</summary>
     public IEnumerable<string> Addresses => _relays.Values.Select(relay => relay.Address).OfType<string>();
@@ -28,7 +34,7 @@ internal sealed class RemoteRelayList(
     /// Returns the relay that sent a message. Null if there are too many relays, or if the message is from an earlier start of
     /// the relay.
     /// </summary>
-    public RemoteRelay? SenderOf(EnvelopeBody message)
+    public RemoteRelay? SenderOf(EnvelopeBody message, Instant now)
     {
         var relay = Find(message.Origin.Prefix);
         if (relay?.Id == message.Origin)
@@ -38,7 +44,7 @@ internal sealed class RemoteRelayList(
 
             if (message.Incarnation > relay.Incarnation)
             {
-                Forget(relay);
+                Forget(relay, Departure.Cut, now);
                 relay = null;
             }
         }
@@ -52,24 +58,30 @@ internal sealed class RemoteRelayList(
             return null;
         }
 
+        HasKnownAny = true;
         relay.LastHeard = publisher.Heartbeats;
         return relay;
     }
 
     /// <summary>Forgets a relay that is gone, together with its clients.</summary>
-    public void Forget(RemoteRelay relay)
+    public void Forget(RemoteRelay relay, Departure departure, Instant now)
     {
         letters.HandOver(relay, Instant.Never);
-        clients.RemoveAll(relay);
+        clients.RemoveAll(relay, departure, now);
         SetAddress(relay, address: null);
         _relays.Remove(relay.Id.Prefix);
+
+        // Its last writes may have reached only some of the others.
+        sync.Forget(relay);
+        if (relay.Place?.Position > 0 && _relays.Count > 0)
+            sync.Want(_relays.Values.MinBy(other => other.Id.Prefix - relay.Id.Prefix)!);
     }
 
     /// <summary>Forgets the relays that have been silent for too long.</summary>
-    public void ForgetSilent()
+    public void ForgetSilent(Instant now)
     {
         foreach (var silent in _relays.Values.Where(relay => SilenceOf(relay) >= settings.SilenceLimit).ToArray())
-            Forget(silent);
+            Forget(silent, Departure.Silence, now);
     }
 
     /// <summary>
@@ -77,6 +89,10 @@ internal sealed class RemoteRelayList(
     /// </summary>
     public void Hear(Presence presence, RemoteRelay relay, Instant now)
     {
+        relay.NamedVersion = Math.Max(relay.NamedVersion ?? 0, presence.Version);
+        if (presence.Place is { } end)
+            sync.Note(relay, end, isNext: false);
+
         if (presence.Changes.Count == 0)
             SetAddress(relay, IsForClients(presence.Address) ? presence.Address : null);
         else if (presence.Version == relay.Version + 1)
@@ -106,8 +122,10 @@ internal sealed class RemoteRelayList(
 
         var present = relay.Draft.Clients;
         relay.Draft = null;
-        var gone = relay.Clients.Keys.Where(id => !present.ContainsKey(id)).Select(id => new ClientState { Id = id, HasLeft = true });
+        var gone = relay.Clients.Keys.Where(id => !present.ContainsKey(id))
+            .Select(id => new ClientState { Id = id, HasLeft = true, IsLost = true });
         Update(relay, page.Version, [.. gone, .. present.Values], now);
+        sync.Want(relay);
     }
 
     private static bool IsForClients(string address) =>
@@ -123,7 +141,7 @@ internal sealed class RemoteRelayList(
     {
         relay.Version = version;
         foreach (var change in changes)
-            clients.Apply(change, relay);
+            clients.Apply(change, relay, now);
 
         letters.HandOver(relay, now);
     }
@@ -138,7 +156,7 @@ internal sealed class RemoteRelayList(
     private bool IsClientOf(RemoteRelay relay, ClientState state)
     {
         if (ClientId.TryReadHome(state.Id, out var home) && home == relay.Id.Prefix
-            && state.Room.Length <= EnvelopeFields.MaxRoomCodeLength)
+            && state.Room.Length <= EnvelopeFields.MaxRoomCodeLength && (state.Member is null || RoomMember.IsValid(state.Member)))
             return true;
 
         counters.Refused++;

@@ -1,108 +1,159 @@
 using HyperToken.Overlay.Clients;
+using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>A room. It exists while at least one client is in it, at any relay.</summary>
+/// <summary>
+/// A room, as every relay of the network has it. The relays keep the list, the state and the last broadcasts for its <i>members</i>.
+/// <i>Plain</i> clients, such as the original ones and pages with an earlier module, only hear who comes and goes, and what is said.
+/// </summary>
 internal sealed class Room
 {
-    /// <summary>The members connected to this relay.</summary>
-    public Audience Own { get; } = new();
+    /// <summary>About how much memory a room takes that has nothing but its state.</summary>
+    private const int Overhead = 2048;
 
-    /// <summary>The members connected to other relays.</summary>
+    private readonly RoomBudget _budget;
+    private readonly RelayCounters _counters;
+    private long _stateBytes;
+
+    public Room(string code, RelaySettings settings, RoomBudget budget, RelayCounters counters)
+    {
+        (Code, _budget, _counters) = (code, budget, counters);
+        News = new RoomNews(this, counters);
+        Members = new MemberList(News, budget);
+        History = new RoomHistory(this, settings, budget, counters);
+    }
+
+    public string Code { get; }
+
+    public MemberList Members { get; }
+
+    public RoomState State { get; } = new();
+
+    public RoomHistory History { get; }
+
+    public RoomNews News { get; }
+
+    /// <summary>The plain clients of this relay.</summary>
+    public Audience Plain { get; } = new();
+
+    /// <summary>All clients of other relays.</summary>
     public HashSet<RemoteClient> Remote { get; } = [];
 
-    public bool IsEmpty => Own.Count == 0 && Remote.Count == 0;
-}
+    /// <summary>The plain ones among them.</summary>
+    public HashSet<RemoteClient> RemotePlain { get; } = [];
 
-/// <summary>Creates room codes: two groups of four unambiguous characters, such as <c>K7QF-3MXA</c>.</summary>
-internal static class RoomCode
-{
-    private const string Alphabet = "ABCDEFGHJKMNPQRSTUVWXYZ23456789";
-    private const int Length = 9;
-    private const int Dash = 4;
+    public IEnumerable<RelayClient> OwnClients => Plain.Members.Concat(News.Listing.Members).Concat(News.Counting.Members);
 
-    /// <param name="secret">64 bits from a cryptographic random source, because anybody who knows the code can enter the room.</param>
-    public static string Create(ulong secret) => string.Create(Length, secret, static (code, bits) =>
+    /// <summary>The number of members and plain clients at all relays.</summary>
+    public int Size => Members.Count + Plain.Count + RemotePlain.Count;
+
+    public bool IsDeserted => Size + Remote.Count + News.Listeners == 0;
+
+    /// <summary>For how long the state outlives the last member.</summary>
+    public TimeSpan KeepState { get; private set; }
+
+    /// <summary>Whether the room has state that outlives its last member.</summary>
+    public bool IsLasting => KeepState > TimeSpan.Zero && !State.IsEmpty;
+
+    /// <summary>When a deserted room loses its state.</summary>
+    public Instant EndsAt { get; set; } = Instant.Never;
+
+    /// <summary>The deadline under which the <see cref="RoomList"/> has filed the room.</summary>
+    public Instant FiledAt { get; set; } = Instant.Never;
+
+    /// <summary>Equal at relays that have the same state for the room.</summary>
+    public ulong Fingerprint => RoomState.HashOf(Code, State.Digest + (ulong)KeepState.Ticks);
+
+    public Instant NextDeadline => Instant.EarliestOf(News.NextDeadline, Members.NextDeadline, History.NextDeadline, EndsAt);
+
+    /// <summary>Has the state outlive the last member for at least so long.</summary>
+    /// <returns>False if there is no memory for that.</returns>
+    public bool TryKeepState(TimeSpan time, bool isOwn)
     {
-        for (var i = 0; i < code.Length; i++)
+        if (time <= KeepState)
+            return true;
+        if (KeepState == TimeSpan.Zero && !_budget.HasRoomFor(_stateBytes, isLasting: true, isOwn))
+            return false;
+
+        ReleaseState();
+        KeepState = time;
+        AccountState();
+        return true;
+    }
+
+    /// <summary>Takes the entries that are newer than the room's, and tells the members.</summary>
+    /// <returns>Those that were taken, and those for which there was no room.</returns>
+    public (List<StateEntry> Taken, List<StateEntry> Refused) Write(IEnumerable<StateEntry> entries, string author, string user, bool isOwn)
+    {
+        // Members that write at the same time can exceed their limit together.
+        var maxCharacters = 2 * RoomState.MaxCharacters * RoomBudget.SlackOf(isOwn);
+        var (taken, refused) = (new List<StateEntry>(), new List<StateEntry>());
+        foreach (var entry in entries.Where(State.IsNews))
         {
-            if (i == Dash)
-            {
-                code[i] = '-';
+            var fits = (State.GrowthBy(entry) is var growth && (growth <= 0 || State.Characters + growth <= maxCharacters))
+                && _budget.HasRoomFor(State.CostOf(entry), KeepState > TimeSpan.Zero, isOwn);
+            (fits ? taken : refused).Add(entry);
+            if (!fits)
                 continue;
-            }
 
-            (bits, var character) = Math.DivRem(bits, (ulong)Alphabet.Length);
-            code[i] = Alphabet[(int)character];
+            ReleaseState();
+            State.Set(entry);
+            AccountState();
         }
-    });
-}
 
-/// <summary>The clients of this relay that hear each other's broadcasts: the members of one room, or of the lobby.</summary>
-internal sealed class Audience
-{
-    private readonly List<RelayClient> _members = [];
+        _counters.OverLimit += refused.Count;
+        if (taken.Count > 0 && News.Listeners > 0)
+            News.Add(RoomNotices.Writes(author, user, taken), author, Urgency.Certain);
 
-    public int Count => _members.Count;
-
-    public IReadOnlyList<RelayClient> Members => _members;
-
-    public void Add(RelayClient client)
-    {
-        client.Seat = _members.Count;
-        _members.Add(client);
+        return (taken, refused);
     }
 
-    public void Remove(RelayClient client)
+    /// <summary>Gives the memory of the state back to the budget.</summary>
+    public void ReleaseState()
     {
-        // Move the last member to the free index.
-        var last = _members[^1];
-        _members[client.Seat] = last;
-        last.Seat = client.Seat;
-        _members.RemoveAt(_members.Count - 1);
+        _budget.Add(-_stateBytes, KeepState > TimeSpan.Zero);
+        _stateBytes = 0;
     }
 
-    /// <summary>Sends several messages that must arrive to all members.</summary>
-    public void Send(MessageBatch messages)
+    /// <summary>Passes on a post whose turn has come.</summary>
+    public void Tell(RoomPost post)
     {
-        if (messages.Count == 0)
+        if (Plain.Count > 0 && !post.Message.IsEmpty)
+            _counters.Direct += Plain.Send(new ServerMessage(MessageFormat.Json, post.Message), Urgency.Broadcast, direct: post.Direct);
+
+        News.Add(post.Item, post.Author, Urgency.Certain, post.Place.Stream, post.Direct);
+        post.Direct = null;
+    }
+
+    /// <summary>Passes on a member's broadcast that may get lost, such as a position or a part of a file.</summary>
+    public void Tell(string author, string user, ServerMessage message, IReadOnlySet<string>? direct)
+    {
+        _counters.Direct += Plain.Send(message, Urgency.Broadcast, direct: direct);
+        if (News.Listeners > 0)
+            News.Add(RoomNotices.Broadcast(author, user, post: null, message.In(MessageFormat.Json).Span), author, Urgency.Broadcast, direct: direct);
+    }
+
+    /// <summary>Passes on what a plain client says, or that it has come or gone.</summary>
+    /// <returns>The number of clients that have it from the sender itself.</returns>
+    public int TellAll(ServerMessage message, Urgency urgency, RelayClient? except = null, IReadOnlySet<string>? direct = null) =>
+        Plain.Send(message, urgency, except, direct) + News.Listing.Send(message, urgency, except, direct)
+        + News.Counting.Send(message, urgency, except, direct);
+
+    /// <summary>Tells those who follow such notices that clients have come or gone. Members hear of other members in their news.</summary>
+    public void Announce(MessageBatch notices, bool areMembers)
+    {
+        Plain.Send(notices);
+        if (areMembers)
             return;
 
-        foreach (var member in _members)
-            member.Send(messages);
+        News.Listing.Send(notices);
+        News.Counting.Send(notices);
     }
 
-    /// <summary>Sends a message to all members except some.</summary>
-    /// <param name="message">The message.</param>
-    /// <param name="urgency">How to treat it if a member is slow.</param>
-    /// <param name="except">A member that does not get it, such as its sender.</param>
-    /// <param name="direct">The ids of clients that have received it from the sender itself.</param>
-    /// <returns>The number of members that have received it from the sender itself.</returns>
-    public int Send(ServerMessage message, Urgency urgency, RelayClient? except = null, IReadOnlySet<string>? direct = null)
+    private void AccountState()
     {
-        var spared = 0;
-        foreach (var member in _members)
-        {
-            if (member == except)
-                continue;
-
-            if (direct is not null && member.HasModule && direct.Contains(member.Id))
-                spared++;
-            else
-                member.Send(message, urgency);
-        }
-
-        return spared;
+        _stateBytes = State.IsEmpty ? 0 : State.Bytes + Overhead;
+        _budget.Add(_stateBytes, KeepState > TimeSpan.Zero);
     }
-}
-
-/// <summary>How to treat a message if its receiver is too slow.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum Urgency
-{
-    /// <summary>A broadcast. The oldest ones are dropped if too many are waiting.</summary>
-    Broadcast = 0,
-
-    /// <summary>A message for this client, or one that it needs to understand others. It is delivered, or the connection ends.</summary>
-    Certain = 1,
 }

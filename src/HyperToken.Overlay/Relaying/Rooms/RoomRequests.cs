@@ -7,14 +7,20 @@ namespace HyperToken.Overlay.Relaying;
 /// may have just been created at another relay.
 /// </summary>
 internal sealed class RoomRequests(
-    RelaySettings settings, Func<ulong> secrets, RoomList rooms, PresencePublisher presence, RemoteRelayList relays)
+    RelaySettings settings,
+    Func<ulong> secrets,
+    RoomList rooms,
+    MemberRequests members,
+    RelayStart start,
+    RemoteRelayList relays,
+    RelayCounters counters)
 {
     private static readonly ServerMessage NoSuchRoom = ServerNotices.RoomError("Room not found");
 
     private readonly HashSet<RelayClient> _waiting = [];
 
-    /// <summary>The time at which <see cref="Decide"/> has to be called next.</summary>
-    public Instant NextDeadline => Instant.EarliestOf(_waiting, client => client.Wait!.Until);
+    /// <summary>The time at which <see cref="Decide"/> has to be called next, if the relay has learned the rooms by then.</summary>
+    public Instant NextDeadline => start.IsLearning ? Instant.Never : Instant.EarliestOf(_waiting, client => client.Wait!.Until);
 
     /// <summary>Carries out a request, or lets the client wait.</summary>
     /// <returns>False if the message is not about rooms.</returns>
@@ -23,15 +29,13 @@ internal sealed class RoomRequests(
         switch (message.Type)
         {
             case "room:create":
-                var code = RoomCode.Create(secrets());
-                Move(client, code, now);
-                client.Send(ServerNotices.RoomCreated(code), Urgency.Certain);
+                Ask(client, message, message.Permit?.Room ?? RoomCode.Create(secrets()), now);
                 return true;
             case "room:join":
-                Join(client, message, now);
+                Ask(client, message, message.RoomCode, now);
                 return true;
             case "room:leave":
-                Move(client, room: null, now);
+                rooms.MoveToLobby(client, now);
                 client.Send(ServerNotices.RoomLeft(), Urgency.Certain);
                 return true;
             default:
@@ -50,71 +54,109 @@ internal sealed class RoomRequests(
     /// <param name="handle">Handles the messages that a client has sent since its request. One of them may be another request.</param>
     public void Decide(Instant now, Action<RelayClient, ClientMessage> handle)
     {
-        if (_waiting.Count == 0)
+        if (_waiting.Count == 0 || start.IsLearning)
             return;
 
-        foreach (var client in _waiting.Where(client => client.Wait!.Until <= now || rooms.TryFind(client.Wait.Code, out _)).ToArray())
+        foreach (var client in _waiting.Where(client => IsDecided(client.Wait!, now)).ToArray())
         {
             var wait = client.Wait!;
             client.Wait = null;
             _waiting.Remove(client);
-            if (rooms.TryFind(wait.Code, out var room))
-                Enter(client, wait.Code, room, now);
-            else
-                client.Send(NoSuchRoom, Urgency.Certain);
-
+            Answer(client, wait.Request, now);
             while (wait.Meanwhile.TryDequeue(out var message))
                 handle(client, message);
         }
     }
 
-    private void Join(RelayClient client, ClientMessage message, Instant now)
+    private bool IsDecided(RoomWait wait, Instant now) => wait.Until <= now || CanEnter(wait.Request);
+
+    // If a room that is to be made exists at another relay, this one has not heard of it yet. The client meets the others when it does.
+    private bool CanEnter(RoomRequest request) => request.MayMake || rooms.Find(request.Code) is not null;
+
+    private void Ask(RelayClient client, ClientMessage message, string? code, Instant now)
     {
-        var code = message.RoomCode;
-        if (code is not null && rooms.TryFind(code, out var room))
+        RoomEntry? entry = null;
+        if (code is null)
         {
-            Enter(client, code, room, now);
+            Refuse(client, NoSuchRoom, now);
         }
-        else if (code is not null && client.HasModule && ModuleMessage.WantsRoomMade(message))
+        else if (client.Traits.Lobby is not null && message.Permit?.MayEnter != true)
         {
-            // If the room exists at another relay, this one has not heard of it yet. The client then meets the others as soon as it does.
-            Move(client, code, now);
-            client.Send(ServerNotices.RoomJoined(code), Urgency.Certain);
+            counters.Forbidden++;
+            Refuse(client, ServerNotices.RoomError("This client may not enter the room"), now);
         }
-        else if (code is not null && relays.Count > 0)
+        else if (client.Key is not null && !MemberMessage.TryReadEntry(message, out entry))
         {
-            client.Wait = new RoomWait(code, now + settings.RoomPatience);
-            _waiting.Add(client);
+            counters.Unreadable++;
+            Refuse(client, ServerNotices.RoomError("The relay does not understand this request"), now);
         }
         else
         {
-            client.Send(NoSuchRoom, Urgency.Certain);
+            var isNew = message.Type == "room:create";
+            var mayMake = isNew || ((client.HasModule || client.Traits.IsServer) && ModuleMessage.WantsRoomMade(message));
+            AnswerOrWait(client, new RoomRequest(code, isNew, mayMake, entry, message.Permit), now);
         }
     }
 
-    private void Enter(RelayClient client, string code, Room room, Instant now)
+    private void AnswerOrWait(RelayClient client, RoomRequest request, Instant now)
     {
-        if (client.Room != code)
+        var until = relays.Count > 0 ? now + settings.RoomPatience : client.HasModule ? now : start.ExpectsUntil(request.Code, now);
+        var wait = new RoomWait(request, until);
+        if (start.IsLearning ? request.IsNew : IsDecided(wait, now))
         {
-            Move(client, code, now);
-            room.Own.Send(client.Joined, Urgency.Certain, except: client);
+            Answer(client, request, now);
         }
+        else
+        {
+            client.Wait = wait;
+            _waiting.Add(client);
+        }
+    }
 
-        var others = room.Own.Members.Where(member => member != client).Select(member => member.Joined);
-        foreach (var joined in others.Concat(room.Remote.Select(member => member.Joined)))
+    private void Answer(RelayClient client, RoomRequest request, Instant now)
+    {
+        if (request.IsNew)
+            start.NoteCreated(request.Code, now);
+
+        if (!CanEnter(request))
+            Refuse(client, NoSuchRoom, now);
+        else if (request.Entry is null)
+            EnterPlain(client, request, now);
+        else if (members.TryEnter(client, request, now) is { } reason)
+            Refuse(client, ServerNotices.RoomError(reason), now);
+    }
+
+    private void EnterPlain(RelayClient client, RoomRequest request, Instant now)
+    {
+        var room = rooms.Move(client, request.Code, member: null, wantsList: false, now);
+        client.Permit = request.Permit;
+        var others = room.OwnClients.Where(other => other != client).Select(other => other.Joined);
+        foreach (var joined in others.Concat(room.Remote.Select(other => other.Joined)))
             client.Send(joined, Urgency.Certain);
 
-        client.Send(ServerNotices.RoomJoined(code), Urgency.Certain);
+        client.Send(request.Answer, Urgency.Certain);
     }
 
-    private void Move(RelayClient client, string? room, Instant now)
+    /// <summary>A client that cannot get into its first room, or back into its last, takes itself to be in none.</summary>
+    private void Refuse(RelayClient client, ServerMessage error, Instant now)
     {
-        if (client.Room == room)
-            return;
+        if (client.Room is null || client is { Member: not null, IsListening: false })
+            rooms.MoveToLobby(client, now);
 
-        rooms.Move(client, room);
-        presence.Note(client, now);
+        client.Send(error, Urgency.Certain);
     }
+}
+
+/// <summary>A client's request for a room.</summary>
+/// <param name="Code">The room.</param>
+/// <param name="IsNew">Whether the relay has chosen the code.</param>
+/// <param name="MayMake">Whether the room is to be made if nobody is in it.</param>
+/// <param name="Entry">Who the client is, if the relays are to keep the room for it.</param>
+/// <param name="Permit">What the application allows it there, or null if the application decides nothing.</param>
+internal sealed record RoomRequest(string Code, bool IsNew, bool MayMake, RoomEntry? Entry, RoomPermit? Permit)
+{
+    /// <summary>Tells the client that it has entered.</summary>
+    public ServerMessage Answer => IsNew ? ServerNotices.RoomCreated(Code) : ServerNotices.RoomJoined(Code);
 }
 
 /// <summary>
@@ -130,13 +172,13 @@ internal sealed class RoomWait
 
     private long _bytes;
 
-    public RoomWait(string code, Instant until)
+    public RoomWait(RoomRequest request, Instant until)
     {
-        Code = code;
+        Request = request;
         Until = until;
     }
 
-    public string Code { get; }
+    public RoomRequest Request { get; }
 
     /// <summary>The time at which the room counts as nonexistent.</summary>
     public Instant Until { get; }

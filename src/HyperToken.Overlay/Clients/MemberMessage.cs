@@ -1,0 +1,130 @@
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Clients;
+
+/// <summary>Reads the requests of clients whose room the relays keep (docs/browser-protocol.md). A wrong one is read as null.</summary>
+internal static class MemberMessage
+{
+    /// <summary>In characters of JSON.</summary>
+    public const int MaxMe = 16 << 10;
+
+    /// <summary>Enough for the longest <c>me</c>, and a position in each stream.</summary>
+    public const int MaxEntryBytes = 256 << 10;
+
+    /// <summary>Pages read values by recursion.</summary>
+    public const int MaxValueDepth = 512;
+
+    private const int MaxWritesBytes = 8 << 20;
+
+    /// <summary>Reads the field <c>member</c> of a request for a room.</summary>
+    /// <param name="message">The request.</param>
+    /// <param name="entry">The field, or null if the request has none.</param>
+    /// <returns>False if the request is wrong.</returns>
+    public static bool TryReadEntry(ClientMessage message, out RoomEntry? entry)
+    {
+        var read = Read(message, MaxEntryBytes, root => new[] { root.TryGetProperty("member", out var member) ? EntryOf(member) : null });
+        entry = read?[0];
+        return read is not null;
+    }
+
+    /// <summary>Reads the name whose hash a request for a room says its code to be.</summary>
+    public static string? ReadExactName(ClientMessage message) =>
+        Read(message, MaxEntryBytes, root => root.TryGetProperty("name", out var name) ? name.GetString() : null);
+
+    /// <summary>Reads <c>room:me</c>.</summary>
+    public static Profile? ReadProfile(ClientMessage message) => Read(message, MaxEntryBytes, ProfileOf);
+
+    /// <summary>Reads <c>room:write</c>.</summary>
+    public static StateEntry[]? ReadWrites(ClientMessage message) =>
+        Read(message, MaxWritesBytes, root => EntriesOf(root.GetProperty("entries")));
+
+    /// <summary>Reads a list of keys, stamps and values.</summary>
+    public static StateEntry[] EntriesOf(JsonElement list) =>
+    [
+        .. list.EnumerateArray().Select(entry =>
+            new StateEntry { Key = TextOf(entry[0]), Stamp = entry[1].GetDouble(), Value = entry[2].GetString() ?? "" }),
+    ];
+
+    /// <summary>Reads positions by the names of their streams.</summary>
+    public static Dictionary<ulong, ulong> PlacesOf(JsonElement places) => places.EnumerateObject().ToDictionary(
+        place => ulong.Parse(place.Name, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture),
+        place => place.Value.GetUInt64());
+
+    /// <summary>Whether a text is one JSON value that pages can read.</summary>
+    public static bool IsJson(string text)
+    {
+        try
+        {
+            var reader = new Utf8JsonReader(Encoding.UTF8.GetBytes(text), new JsonReaderOptions { MaxDepth = MaxValueDepth });
+            return reader.Read() && reader.TrySkip() && !reader.Read();
+        }
+        catch (JsonException)
+        {
+            return false;
+        }
+    }
+
+    private static RoomEntry EntryOf(JsonElement member) => new(
+        TextOf(member.GetProperty("id")),
+        TextOf(member.GetProperty("key")),
+        member.GetProperty("entry").GetUInt64(),
+        member.GetProperty("stay").GetUInt64(),
+        ProfileOf(member))
+    {
+        WantsList = !member.TryGetProperty("memberList", out var list) || list.GetBoolean(),
+        KeepState = member.TryGetProperty("keepState", out var keep) ? TimeSpan.FromMilliseconds(keep.GetDouble()) : TimeSpan.Zero,
+        Places = member.TryGetProperty("at", out var at) && at.ValueKind != JsonValueKind.Null ? PlacesOf(at) : null,
+    };
+
+    private static Profile ProfileOf(JsonElement fields) => new(
+        fields.TryGetProperty("me", out var me) && me.ValueKind != JsonValueKind.Null ? me.GetRawText() : "",
+        fields.TryGetProperty("rank", out var rank) && rank.ValueKind != JsonValueKind.Null ? rank.GetDouble() : 0);
+
+    private static string TextOf(JsonElement text) => text.GetString() ?? throw new FormatException();
+
+    private static T? Read<T>(ClientMessage message, int maxBytes, Func<JsonElement, T?> read)
+        where T : class
+    {
+        if (message.Length > maxBytes)
+            return null;
+
+        try
+        {
+            var options = new JsonDocumentOptions { MaxDepth = ClientMessage.MaxDepth };
+            using var document = JsonDocument.Parse(message.From("").In(MessageFormat.Json), options);
+            return read(document.RootElement);
+        }
+        catch (Exception wrong) when (wrong is JsonException or InvalidOperationException or KeyNotFoundException or FormatException
+            or IndexOutOfRangeException or OverflowException or ArgumentException)
+        {
+            // JsonElement has an exception for each way in which a field can be missing or of another kind.
+            return null;
+        }
+    }
+}
+
+/// <summary>A client's request to be a member of a room that the relays keep.</summary>
+/// <param name="Id">The id that its first relay gave it.</param>
+/// <param name="Key">Proves that the id is its own.</param>
+/// <param name="Number">Grows with each such request.</param>
+/// <param name="Stay">The stay that its posts in this room name.</param>
+/// <param name="Profile">Who it is.</param>
+internal sealed record RoomEntry(string Id, string Key, ulong Number, ulong Stay, Profile Profile)
+{
+    /// <summary>Whether it wants the member list. Otherwise it gets the number of members.</summary>
+    public bool WantsList { get; init; } = true;
+
+    /// <summary>For how long it wants the state to outlive the last member.</summary>
+    public TimeSpan KeepState { get; init; }
+
+    /// <summary>Its position in each stream if it comes back to its room, otherwise null.</summary>
+    public IReadOnlyDictionary<ulong, ulong>? Places { get; init; }
+}
+
+/// <summary>The part of a member that it chooses itself.</summary>
+/// <param name="Me">JSON, or empty.</param>
+/// <param name="Rank">The rank that it has, or 0 if the relay is to give it one.</param>
+internal sealed record Profile(string Me, double Rank);

@@ -1,0 +1,209 @@
+using System.Globalization;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Clients;
+
+/// <summary>
+/// Writes what relays tell the members of the rooms that they keep (docs/browser-protocol.md). No client can imitate these messages,
+/// because a relay adds <c>fromPeerId</c> to everything that it forwards.
+/// </summary>
+internal static class RoomNotices
+{
+    /// <summary>Enough for the fields around a message or a value.</summary>
+    public const int Reserve = 256;
+
+    /// <summary>Writes a member, for the list or as an item of the news.</summary>
+    public static byte[] Member(MemberState member, string address, int moduleVersion)
+    {
+        var writer = new JsonWriter(member.Me.Length + Reserve);
+        writer.Raw("{\"id\":"u8);
+        writer.String(member.Id);
+        writer.Field(",\"address\":"u8, address == member.Id ? "" : address);
+        writer.Field(",\"user\":"u8, member.User);
+        writer.Field(",\"client\":"u8, moduleVersion);
+        writer.Field(",\"rank\":"u8, member.Rank);
+        if (!member.MayPublish)
+            writer.Raw(",\"isMute\":true"u8);
+        if (member.Me.Length > 0)
+        {
+            writer.Raw(",\"me\":"u8);
+            writer.Raw(member.Me);
+        }
+
+        return writer.End().ToArray();
+    }
+
+    /// <summary>Writes the item for a member that has left. One that is lost has said no goodbye.</summary>
+    public static ReadOnlyMemory<byte> Left(string id, bool isLost)
+    {
+        var writer = new JsonWriter(Reserve);
+        writer.Field("{\"left\":"u8, id);
+        if (isLost)
+            writer.Raw(",\"isLost\":true"u8);
+
+        return writer.End();
+    }
+
+    /// <summary>Writes the item for a broadcast. Without a message, it says that the author's posts up to this one are lost.</summary>
+    public static ReadOnlyMemory<byte> Broadcast(string author, string user, PostNumbers? post, ReadOnlySpan<byte> message)
+    {
+        var writer = new JsonWriter(message.Length + user.Length + (Reserve / 2));
+        writer.Sender("{\"from\":"u8, author, user);
+        if (post is not null)
+        {
+            writer.Field(",\"post\":["u8, post.Stay);
+            writer.Field(","u8, post.Last);
+            writer.Raw("]"u8);
+        }
+
+        if (!message.IsEmpty)
+        {
+            writer.Raw(",\"message\":"u8);
+            writer.Raw(message);
+        }
+
+        return writer.End();
+    }
+
+    /// <summary>Writes the item for changes of the state. They have no author if they were copied from another relay.</summary>
+    public static ReadOnlyMemory<byte> Writes(string author, string user, IEnumerable<StateEntry> entries)
+    {
+        var writer = new JsonWriter(Reserve);
+        writer.Entries("{\"entries\":"u8, entries);
+        writer.Sender(",\"from\":"u8, author, user);
+        return writer.End();
+    }
+
+    /// <summary>Gives a member the whole state, before it is told that it has entered.</summary>
+    public static ServerMessage State(IEnumerable<StateEntry> entries)
+    {
+        var writer = new JsonWriter(Reserve);
+        writer.Entries("{\"type\":\"room:state\",\"entries\":"u8, entries);
+        return writer.ToMessage();
+    }
+
+    /// <summary>Tells a member that the relay has not taken its writes, and which entries it has for their keys.</summary>
+    public static ServerMessage Refused(string reason, IEnumerable<StateEntry> refused, IEnumerable<StateEntry> valid)
+    {
+        var writer = new JsonWriter(Reserve);
+        writer.Field("{\"type\":\"room:refused\",\"message\":"u8, reason);
+        writer.Entries(",\"refused\":"u8, refused.Select(entry => new StateEntry { Key = entry.Key, Stamp = entry.Stamp }));
+        writer.Entries(",\"entries\":"u8, valid);
+        return writer.ToMessage();
+    }
+
+    /// <summary>Wraps a member's message for one other member, so that the receiver learns who has sent it.</summary>
+    public static ServerMessage Letter(string author, string user, ServerMessage message)
+    {
+        var bytes = message.In(MessageFormat.Json).Span;
+        var writer = new JsonWriter(bytes.Length + Reserve);
+        writer.Sender("{\"type\":\"room:letter\",\"from\":"u8, author, user);
+        writer.Raw(",\"message\":"u8);
+        writer.Raw(bytes);
+        return writer.ToMessage();
+    }
+
+    /// <summary>Begins a message <c>room:news</c>. The caller adds further fields.</summary>
+    public static JsonWriter News(IReadOnlyCollection<ReadOnlyMemory<byte>> items)
+    {
+        var writer = new JsonWriter(items.Sum(item => item.Length + 1) + Reserve);
+        writer.List("{\"type\":\"room:news\",\"items\":"u8, items);
+        return writer;
+    }
+
+    public static void Places(this JsonWriter writer, IEnumerable<KeyValuePair<ulong, ulong>> places)
+    {
+        writer.Raw(",\"at\":{"u8);
+        var isFirst = true;
+        foreach (var (stream, position) in places)
+        {
+            writer.Field(isFirst ? default : ","u8, stream.ToString("x", CultureInfo.InvariantCulture));
+            writer.Field(":"u8, position);
+            isFirst = false;
+        }
+
+        writer.Raw("}"u8);
+    }
+
+    /// <summary>Adds the number of members, and the id and rank of the oldest.</summary>
+    public static void Census(this JsonWriter writer, int size, MemberState? host)
+    {
+        writer.Field(",\"size\":"u8, size);
+        if (host is null)
+            return;
+
+        writer.Field(",\"host\":{\"id\":"u8, host.Id);
+        writer.Field(",\"rank\":"u8, host.Rank);
+        writer.Raw("}"u8);
+    }
+
+    public static void List(this JsonWriter writer, ReadOnlySpan<byte> head, IEnumerable<ReadOnlyMemory<byte>> values)
+    {
+        writer.Raw(head);
+        writer.Raw("["u8);
+        var isFirst = true;
+        foreach (var value in values)
+        {
+            writer.Raw(isFirst ? default : ","u8);
+            writer.Raw(value.Span);
+            isFirst = false;
+        }
+
+        writer.Raw("]"u8);
+    }
+
+    public static void Entries(this JsonWriter writer, ReadOnlySpan<byte> head, IEnumerable<StateEntry> entries)
+    {
+        writer.Raw(head);
+        writer.Raw("["u8);
+        var isFirst = true;
+        foreach (var entry in entries)
+        {
+            writer.Raw(isFirst ? "["u8 : ",["u8);
+            writer.String(entry.Key);
+            writer.Field(","u8, entry.Stamp);
+            writer.Field(","u8, entry.Value);
+            writer.Raw(entry.Value.Length > 0 ? "]"u8 : ",null]"u8);
+            isFirst = false;
+        }
+
+        writer.Raw("]"u8);
+    }
+
+    /// <summary>Writes a text after its name, unless it is empty.</summary>
+    public static void Field(this JsonWriter writer, ReadOnlySpan<byte> head, string text)
+    {
+        if (text.Length == 0)
+            return;
+
+        writer.Raw(head);
+        writer.String(text);
+    }
+
+    public static void Field(this JsonWriter writer, ReadOnlySpan<byte> head, double number)
+    {
+        writer.Raw(head);
+        writer.Number(number);
+    }
+
+    public static void Field(this JsonWriter writer, ReadOnlySpan<byte> head, bool flag)
+    {
+        writer.Raw(head);
+        writer.Raw(flag ? "true"u8 : "false"u8);
+    }
+
+    /// <summary>Closes the object.</summary>
+    public static ReadOnlyMemory<byte> End(this JsonWriter writer)
+    {
+        writer.Raw("}"u8);
+        return writer.Written;
+    }
+
+    public static ServerMessage ToMessage(this JsonWriter writer) => new(MessageFormat.Json, writer.End());
+
+    private static void Sender(this JsonWriter writer, ReadOnlySpan<byte> head, string author, string user)
+    {
+        writer.Field(head, author);
+        writer.Field(",\"user\":"u8, user);
+    }
+}

@@ -1,0 +1,32 @@
+using Google.Protobuf;
+
+namespace HyperToken.Overlay.Relaying;
+
+/// <summary>Divides long lists into messages between relays.</summary>
+internal static class Pages
+{
+    /// <summary>The tag and the length before each item.</summary>
+    private const int Head = 6;
+
+    /// <summary>Returns the items in pages of at most so many bytes. A longer item has a page of its own.</summary>
+    public static IEnumerable<List<TItem>> Of<TItem>(IEnumerable<TItem> items, int maxBytes)
+        where TItem : IMessage
+    {
+        var (page, bytes) = (new List<TItem>(), 0);
+        foreach (var item in items)
+        {
+            var size = item.CalculateSize() + Head;
+            if (bytes + size > maxBytes && page.Count > 0)
+            {
+                yield return page;
+                (page, bytes) = ([], 0);
+            }
+
+            page.Add(item);
+            bytes += size;
+        }
+
+        if (page.Count > 0)
+            yield return page;
+    }
+}

@@ -1,0 +1,73 @@
+using HyperToken.Overlay.Clients;
+
+namespace HyperToken.Overlay.Relaying;
+
+/// <summary>The clients of this relay that are told the same: those in the lobby, or those of one kind in a room.</summary>
+internal sealed class Audience
+{
+    private readonly List<RelayClient> _members = [];
+
+    public int Count => _members.Count;
+
+    public IReadOnlyList<RelayClient> Members => _members;
+
+    public void Add(RelayClient client)
+    {
+        (client.Audience, client.Seat) = (this, _members.Count);
+        _members.Add(client);
+    }
+
+    public void Remove(RelayClient client)
+    {
+        // Move the last member to the free index.
+        var last = _members[^1];
+        _members[client.Seat] = last;
+        last.Seat = client.Seat;
+        _members.RemoveAt(_members.Count - 1);
+        client.Audience = null;
+    }
+
+    /// <summary>Sends several messages that must arrive to all members.</summary>
+    public void Send(MessageBatch messages)
+    {
+        if (messages.Count == 0)
+            return;
+
+        foreach (var member in _members)
+            member.Send(messages);
+    }
+
+    /// <summary>Sends a message to all members except some.</summary>
+    /// <param name="message">The message.</param>
+    /// <param name="urgency">How to treat it if a member is slow.</param>
+    /// <param name="except">A member that does not get it, such as its sender.</param>
+    /// <param name="direct">The ids of clients that have received it from the sender itself.</param>
+    /// <returns>The number of members that have received it from the sender itself.</returns>
+    public int Send(ServerMessage message, Urgency urgency, RelayClient? except = null, IReadOnlySet<string>? direct = null)
+    {
+        var spared = 0;
+        foreach (var member in _members)
+        {
+            if (member == except)
+                continue;
+
+            if (direct is not null && member.HasModule && direct.Contains(member.Id))
+                spared++;
+            else
+                member.Send(message, urgency);
+        }
+
+        return spared;
+    }
+}
+
+/// <summary>How to treat a message if its receiver is too slow.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public enum Urgency
+{
+    /// <summary>A broadcast. The oldest ones are dropped if too many are waiting.</summary>
+    Broadcast = 0,
+
+    /// <summary>A message for this client, or one that it needs to understand others. It is delivered, or the connection ends.</summary>
+    Certain = 1,
+}

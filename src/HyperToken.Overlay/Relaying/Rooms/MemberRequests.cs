@@ -1,0 +1,227 @@
+using HyperToken.Overlay.Clients;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Relaying;
+
+/// <summary>Carries out what this relay's members ask: to enter or come back, to be somebody else, to write, and to broadcast.</summary>
+internal sealed class MemberRequests(
+    RelaySettings settings,
+    Func<ulong> secrets,
+    RoomList rooms,
+    OwnStream stream,
+    ModuleRequests module,
+    OverlaySender overlay,
+    RelayCounters counters)
+{
+    /// <summary>Lets a client enter, and gives it the state, the members, and what it has missed.</summary>
+    /// <returns>Why it cannot, or null.</returns>
+    public string? TryEnter(RelayClient client, RoomRequest request, Instant now)
+    {
+        var (entry, permit, known) = (request.Entry!, request.Permit, rooms.Find(request.Code));
+        var keepState = permit?.KeepState ?? (permit?.MayWrite == false ? TimeSpan.Zero : entry.KeepState);
+        if (CheckIdentity(client, entry, known) is { } wrong)
+        {
+            counters.Forged++;
+            return wrong;
+        }
+
+        if (CheckLimits(client, request, known, keepState) is { } full)
+        {
+            counters.OverLimit++;
+            return full;
+        }
+
+        var isKnown = known?.Members.Find(entry.Id) is not null;
+        var hasLeft = known?.Members.HasLeft(entry.Id) == true;
+        var heard = known?.History.LastOf(entry.Id, entry.Stay) ?? (isKnown || hasLeft ? 0 : null);
+        var member = new MemberState
+        {
+            Id = entry.Id,
+            Entry = entry.Number,
+            Me = entry.Profile.Me,
+            User = client.Traits.User,
+            Rank = client.Traits.IsServer ? 0 : RankOf(entry, known, hasLeft, now),
+            MayPublish = permit?.MayPublish != false,
+            KeepMs = (ulong)Math.Max(0, keepState.TotalMilliseconds),
+            FoundState = known?.State.IsEmpty == false,
+        };
+        var room = rooms.Move(client, request.Code, member, entry.WantsList, now);
+        rooms.Keep(room, RoomList.TimeOf(member.KeepMs), isOwn: true);
+        (client.Permit, client.IsListening) = (permit, true);
+        room.News.NoteNewcomer(client.Audience!);
+        Welcome(client, room, request, hasLeft, heard);
+        rooms.Settle(room, now);
+        return null;
+    }
+
+    /// <summary>Carries out a request.</summary>
+    /// <returns>False if the message is none.</returns>
+    public bool TryHandle(RelayClient client, ClientMessage message, RelayTurn turn)
+    {
+        if (client.Key is null || message.Type is not ("room:me" or "room:write"))
+            return false;
+
+        var room = client.Member is null ? null : rooms.Find(client.Room!);
+        if (room is not null && message.Type == "room:me" && MemberMessage.ReadProfile(message) is { Me.Length: <= MemberMessage.MaxMe } profile)
+        {
+            Change(client, room, profile, turn.Now);
+        }
+        else if (room is not null && message.Type == "room:write" && MemberMessage.ReadWrites(message) is { } entries)
+        {
+            Write(client, room, entries, message, turn);
+        }
+        else
+        {
+            counters.Unreadable++;
+            client.Send(ServerNotices.Error("The relay does not understand this request."), Urgency.Certain);
+        }
+
+        return true;
+    }
+
+    /// <summary>Passes a member's broadcast on, here and to the other relays.</summary>
+    public void Broadcast(RelayClient client, ClientMessage message, RelayTurn turn)
+    {
+        var (member, room, forwarded) = (client.Member!, rooms.Find(client.Room!)!, message.From(client.Id));
+        Place? place = null;
+        if (message.Post is { } numbers)
+        {
+            place = stream.Next();
+            var post = new RoomPost(member.Id, member.User, place, numbers, forwarded.In(MessageFormat.Json).Span);
+            post.Direct = message.DirectPeerIds;
+            rooms.Post(room, post, isOwn: true, turn.Now);
+        }
+        else
+        {
+            room.Tell(member.Id, member.User, forwarded, message.DirectPeerIds);
+        }
+
+        overlay.Publish(client, message, place, turn);
+        rooms.Settle(room, turn.Now);
+    }
+
+    private static string? CheckIdentity(RelayClient client, RoomEntry entry, Room? room) =>
+        !ClientId.IsProvenBy(entry.Id, entry.Key) ? "The key does not belong to this id"
+        : room?.Members.Find(entry.Id) is { } member && member.State.User != client.Traits.User ? "This id belongs to another user"
+        : room?.Members.IsOutdated(entry.Id, entry.Number) == true ? "This client has entered again since"
+        : null;
+
+    private static void Welcome(RelayClient client, Room room, RoomRequest request, bool hasLeft, ulong? heard)
+    {
+        var entry = request.Entry!;
+        foreach (var joined in room.Plain.Members.Select(other => other.Joined).Concat(room.RemotePlain.Select(other => other.Joined)))
+            client.Send(joined, Urgency.Certain);
+        if (!room.State.IsEmpty)
+            client.Send(room.State.Snapshot, Urgency.Certain);
+
+        var others = entry.WantsList ? room.Members.All.Where(other => other.Id != entry.Id).ToArray() : [];
+        var answer = new JsonWriter(others.Sum(other => other.Json.Length + 1) + (2 * RoomNotices.Reserve));
+        answer.Raw(request.Answer.In(MessageFormat.Json).Span[..^1]);
+        answer.Field(",\"member\":{\"rank\":"u8, client.Member!.Rank);
+        answer.Field(",\"user\":"u8, client.Member.User);
+        answer.Field(",\"isChecked\":"u8, request.Permit is not null);
+        answer.Field(",\"mayPublish\":"u8, client.Member.MayPublish);
+        answer.Field(",\"mayWrite\":"u8, request.Permit?.MayWrite != false);
+        answer.Field(",\"hasLeft\":"u8, hasLeft);
+        if (heard is { } last)
+            answer.Field(",\"heard\":"u8, last);
+
+        answer.Raw("}"u8);
+        answer.List(",\"members\":"u8, others.Select(other => (ReadOnlyMemory<byte>)other.Json));
+        answer.Census(room.Size, room.Members.Host);
+        if (entry.Places is null)
+            answer.Places(room.History.Places);
+
+        client.Send(answer.ToMessage(), Urgency.Certain);
+        if (entry.Places is { } places)
+            Replay(client, room, places);
+    }
+
+    /// <summary>The new positions come last, so that a member loses nothing if its connection breaks again on the way.</summary>
+    private static void Replay(RelayClient client, Room room, IReadOnlyDictionary<ulong, ulong> places)
+    {
+        foreach (var post in room.History.Posts.Where(post => post.IsAfter(places) && post.Author != client.Member!.Id))
+            client.Send(post.Replay, Urgency.Certain);
+
+        var end = RoomNotices.News([]);
+        end.Places(room.History.Places);
+        client.Send(end.ToMessage(), Urgency.Certain);
+    }
+
+    private string? CheckLimits(RelayClient client, RoomRequest request, Room? room, TimeSpan keepState)
+    {
+        var entry = request.Entry!;
+        var isPagesWish = !client.Traits.IsServer && request.Permit?.KeepState is null;
+        if (entry.Profile.Me.Length > MemberMessage.MaxMe)
+            return $"'me' can have {MemberMessage.MaxMe} characters of JSON";
+        if (isPagesWish && keepState > settings.Rooms.MaxKeepState)
+            return $"The relay keeps a room's state for at most {(long)settings.Rooms.MaxKeepState.TotalMilliseconds} ms";
+        if (room?.Size >= settings.Rooms.MaxMembers && room.Members.Find(entry.Id) is null)
+            return "The room is full";
+
+        return rooms.CheckProfile(room, entry.Id, entry.Profile.Me, isOwn: true)
+            ?? (room is null || rooms.Keep(room, RoomList.TimeOf((ulong)Math.Max(0, keepState.TotalMilliseconds)), isOwn: true)
+                ? null
+                : "The relay has no memory left to keep this room's state");
+    }
+
+    /// <summary>A member keeps its rank unless it was seen to leave. Relays that have just started have to take its word for it.</summary>
+    private double RankOf(RoomEntry entry, Room? room, bool hasLeft, Instant now)
+    {
+        var (claimed, last) = (entry.Profile.Rank, room?.Members.LastRank ?? 0);
+        return hasLeft || !RoomState.IsPlausible(claimed, last)
+            ? RoomState.StampAfter(last, now.ToDate(module.TimeOrigin), secrets())
+            : Math.Max(claimed, room?.Members.Find(entry.Id)?.State.Rank ?? 0);
+    }
+
+    private void Change(RelayClient client, Room room, Profile profile, Instant now)
+    {
+        var member = client.Member!;
+        if (rooms.CheckProfile(room, member.Id, profile.Me, isOwn: true) is { } reason)
+        {
+            counters.OverLimit++;
+            client.Send(ServerNotices.Error($"{reason}."), Urgency.Certain);
+            return;
+        }
+
+        // A page gives way to older pages that keep their ranks among themselves. It can never move ahead.
+        var givesWay = member.Rank > 0 && profile.Rank > member.Rank && RoomState.IsPlausible(profile.Rank, room.Members.LastRank);
+        client.Member = new MemberState(member) { Me = profile.Me, Rank = givesWay ? profile.Rank : member.Rank };
+        rooms.Update(client, room, now);
+    }
+
+    private void Write(RelayClient client, Room room, StateEntry[] entries, ClientMessage message, RelayTurn turn)
+    {
+        if (client.Permit?.MayWrite == false)
+        {
+            counters.Forbidden++;
+            Refuse(client, room, entries, "This client may not write here.");
+            return;
+        }
+
+        if (!entries.All(entry => RoomState.IsValid(entry) && RoomState.IsPlausible(entry.Stamp, room.State.LastStamp)))
+        {
+            counters.Unreadable++;
+            Refuse(client, room, entries, "A value is no JSON, or a stamp is no time.");
+            return;
+        }
+
+        var member = client.Member!;
+        var (taken, refused) = rooms.Write(room, entries, member.Id, member.User, isOwn: true);
+        if (refused.Count > 0)
+            Refuse(client, room, refused, "The state is too large for the room, or for the relay's memory.");
+        if (taken.Count > 0)
+        {
+            var writes = new RoomWrites { Room = room.Code, Author = member.Id, User = member.User, Place = stream.Next(), Entries = { taken } };
+            overlay.Publish(client, message, writes, turn);
+        }
+
+        rooms.Settle(room, turn.Now);
+    }
+
+    private static void Refuse(RelayClient client, Room room, IReadOnlyCollection<StateEntry> refused, string reason)
+    {
+        var valid = refused.Select(entry => entry.Key).Distinct().Select(room.State.Find).OfType<StateEntry>();
+        client.Send(RoomNotices.Refused(reason, refused, valid), Urgency.Certain);
+    }
+}

@@ -1,0 +1,74 @@
+namespace HyperToken.Overlay.Relaying;
+
+/// <summary>
+/// The first seconds of a relay. Until it has heard the other relays and copied their rooms, it would tell clients that their rooms
+/// do not exist or have no state. So it is <i>learning</i> then, and requests for rooms wait.
+/// </summary>
+internal sealed class RelayStart(RelaySettings settings, RemoteRelayList relays, SyncQueue sync, RoomList rooms)
+{
+    private const int MaxCreated = 10_000;
+
+    /// <summary>A relay whose peer finds no network serves its own clients after this time.</summary>
+    private static readonly TimeSpan AloneLimit = TimeSpan.FromSeconds(4);
+
+    /// <summary>Pages wait 10 seconds for a room.</summary>
+    private static readonly TimeSpan LearningLimit = TimeSpan.FromSeconds(8);
+
+    /// <summary>Relays that have lost their bootstrap peer dial it at least every 16 seconds.</summary>
+    private static readonly TimeSpan FoundWithin = TimeSpan.FromSeconds(20);
+
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
+
+    private readonly HashSet<string> _created = [];
+    private Instant? _startedAt;
+    private Instant _heardAllAt = Instant.Never;
+
+    public bool IsLearning { get; private set; }
+
+    /// <summary>Whether the relay knows who is in which room, so that it has use for copies of the rooms.</summary>
+    public bool MayCopy { get; private set; } = true;
+
+    /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
+    public Instant NextDeadline { get; private set; } = Instant.Never;
+
+    public void BeginLearning(Instant now)
+    {
+        (IsLearning, MayCopy, NextDeadline, _startedAt) = (true, false, now, now);
+        rooms.DeferPosts();
+    }
+
+    /// <summary>Ends the learning if it is time.</summary>
+    /// <returns>Whether it has just ended.</returns>
+    public bool Advance(Instant now, bool isAlone)
+    {
+        var age = now - (_startedAt ??= now);
+        if (!IsLearning)
+            return false;
+        if (!isAlone && _heardAllAt == Instant.Never)
+            _heardAllAt = now + (1.25 * settings.HeartbeatInterval);
+
+        MayCopy |= now >= _heardAllAt && relays.All.All(relay => relay.IsKnown);
+        NextDeadline = now + LookEvery;
+        if (!(MayCopy && sync.IsIdle) && age < (_heardAllAt == Instant.Never ? AloneLimit : LearningLimit))
+            return false;
+
+        (IsLearning, MayCopy, NextDeadline) = (false, true, Instant.Never);
+        rooms.TakeDeferredPosts(now);
+        return true;
+    }
+
+    public void NoteCreated(string code, Instant now)
+    {
+        if (now < FoundBy(now) && _created.Count < MaxCreated)
+            _created.Add(code);
+    }
+
+    /// <summary>
+    /// Returns until when a relay that knows no other expects news of a room. The relay through which all others have joined cannot
+    /// tell a restart from its first start, until they find it. Only a client that names a code from some relay suggests a restart.
+    /// </summary>
+    public Instant ExpectsUntil(string code, Instant now) =>
+        RoomCode.LooksCreated(code) && !_created.Contains(code) ? FoundBy(now) : now;
+
+    private Instant FoundBy(Instant now) => (_startedAt ?? now) + FoundWithin;
+}

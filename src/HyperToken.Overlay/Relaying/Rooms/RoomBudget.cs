@@ -1,0 +1,38 @@
+namespace HyperToken.Overlay.Relaying;
+
+/// <summary>
+/// The memory that all rooms of a relay share. A relay refuses its own clients at the limit. It takes twice as much from other relays,
+/// because they have checked the same limit at the same time, and all copies have to end up equal.
+/// </summary>
+internal sealed class RoomBudget(RoomSettings settings)
+{
+    /// <summary>The bytes of all <c>me</c> and all state.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>The part of them that is state and outlives its room.</summary>
+    public long LastingBytes { get; private set; }
+
+    /// <summary>The posts of all histories, oldest first.</summary>
+    public LinkedList<RoomPost> Posts { get; } = [];
+
+    public long HistoryBytes { get; set; }
+
+    /// <summary>The bytes of posts that wait for earlier ones.</summary>
+    public long HeldBytes { get; set; }
+
+    /// <summary>Returns the factor by which a limit is raised for what other relays have accepted.</summary>
+    public static long SlackOf(bool isOwn) => isOwn ? 1 : 2;
+
+    public bool HasRoomFor(long bytes, bool isLasting, bool isOwn)
+    {
+        var limit = settings.MaxBytes * SlackOf(isOwn);
+        return bytes <= 0 || (Bytes + bytes <= limit && (!isLasting || LastingBytes + bytes <= limit / 2));
+    }
+
+    /// <summary>Takes memory, or gives it back if the number is negative.</summary>
+    public void Add(long bytes, bool isLasting)
+    {
+        Bytes += bytes;
+        LastingBytes += isLasting ? bytes : 0;
+    }
+}

@@ -1,0 +1,203 @@
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Relaying;
+
+/// <summary>
+/// Passes on the posts of one room once and in the order of each author, and keeps the last ones for members that come back. An author
+/// whose relay has died sends its last posts again through another. So a post can come twice, or before an earlier one.
+/// </summary>
+internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget budget, RelayCounters counters)
+{
+    private const int MaxHeld = 4096;
+    private const int MaxHeldBytes = 32 << 20;
+    private const int MaxStreams = 2048;
+
+    /// <summary>A room remembers so many authors that have left, and more if it is large. It knows all whose posts it keeps.</summary>
+    private const int MinAuthors = 64;
+
+    private readonly OrderedDictionary<ulong, ulong> _positions = [];
+    private readonly Dictionary<string, PostAuthor> _authors = [];
+    private readonly Queue<LinkedListNode<RoomPost>> _posts = [];
+    private readonly List<(RoomPost Post, Instant Until)> _held = [];
+    private long _bytes;
+
+    /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
+    public Instant NextDeadline => _held.Count > 0 ? _held[0].Until : Instant.Never;
+
+    /// <summary>The position in each stream up to which the members have been given the posts.</summary>
+    public IEnumerable<KeyValuePair<ulong, ulong>> Places => _positions.Keys.Select(each => KeyValuePair.Create(each, PositionIn(each)));
+
+    /// <summary>The posts that are kept, after one without a message for each author whose earlier posts are not.</summary>
+    public IEnumerable<RoomPost> Posts =>
+        _authors.Values.Select(author => author.Dropped).OfType<RoomPost>().Concat(_posts.Select(node => node.Value));
+
+    public ulong PositionIn(ulong stream)
+    {
+        var position = _positions.GetValueOrDefault(stream);
+        foreach (var (post, _) in _held)
+            position = post.Place.Stream == stream ? Math.Min(position, post.Place.Position - 1) : position;
+
+        return position;
+    }
+
+    /// <summary>Returns the number of an author's last broadcast in a stay, or null if the author is unknown.</summary>
+    public ulong? LastOf(string author, ulong stay) =>
+        _authors.TryGetValue(author, out var known) ? known.Stay == stay ? known.Last : 0 : null;
+
+    /// <summary>Takes a post.</summary>
+    /// <param name="post">The post.</param>
+    /// <param name="mayWait">Whether an earlier post that is missing may still come.</param>
+    /// <param name="now">The current time.</param>
+    public void Add(RoomPost post, bool mayWait, Instant now)
+    {
+        if (mayWait && IsEarly(post) && _held.Count < MaxHeld && budget.HeldBytes + post.Cost <= MaxHeldBytes)
+        {
+            _held.Add((post, now + settings.SilenceLimit));
+            budget.HeldBytes += post.Cost;
+        }
+        else
+        {
+            PassOnUpTo(post);
+        }
+    }
+
+    /// <summary>Stops waiting for posts that are missing for too long. The members see the gap in the numbers.</summary>
+    public void Advance(Instant now)
+    {
+        while (NextDeadline <= now)
+        {
+            counters.GapsGivenUp++;
+            PassOnUpTo(Release(0));
+        }
+    }
+
+    /// <summary>Forgets all posts, because nobody is left who could ask for them.</summary>
+    public void Clear()
+    {
+        while (_held.Count > 0)
+            Release(0);
+        while (_posts.Count > 0)
+            DropOldest();
+
+        _authors.Clear();
+        _positions.Clear();
+    }
+
+    private static bool IsBefore(RoomPost one, RoomPost other) => Order(one).CompareTo(Order(other)) < 0;
+
+    private static (ulong, ulong) Order(RoomPost post) => (post.Numbers.Stay, post.Numbers.Last);
+
+    private bool IsEarly(RoomPost post) => _authors.TryGetValue(post.Author, out var author) && author.Stay >= post.Numbers.Stay
+        ? author.Stay == post.Numbers.Stay && post.Numbers.Previous > author.Last
+        : post.Numbers.Previous > 0;
+
+    /// <summary>Passes on a post after the waiting ones before it, and then those that have waited for it.</summary>
+    private void PassOnUpTo(RoomPost post)
+    {
+        while (FirstHeldOf(post.Author) is >= 0 and var first && IsBefore(_held[first].Post, post))
+            PassOn(Release(first));
+
+        PassOn(post);
+        while (FirstHeldOf(post.Author) is >= 0 and var next && !IsEarly(_held[next].Post))
+            PassOn(Release(next));
+    }
+
+    private int FirstHeldOf(string author)
+    {
+        var first = -1;
+        for (var i = 0; i < _held.Count; i++)
+        {
+            if (_held[i].Post.Author == author && (first < 0 || IsBefore(_held[i].Post, _held[first].Post)))
+                first = i;
+        }
+
+        return first;
+    }
+
+    private RoomPost Release(int index)
+    {
+        var post = _held[index].Post;
+        _held.RemoveAt(index);
+        budget.HeldBytes -= post.Cost;
+        return post;
+    }
+
+    private void PassOn(RoomPost post)
+    {
+        var author = AuthorOf(post.Author);
+        if (Order(post).CompareTo((author.Stay, author.Last)) > 0)
+        {
+            (author.Stay, author.Last) = Order(post);
+            room.Tell(post);
+            Keep(post, author);
+        }
+        else
+        {
+            counters.PostsRepeated++;
+        }
+
+        // Only now, because news that go out earlier must not name a position that they do not reach.
+        _positions[post.Place.Stream] = Math.Max(_positions.GetValueOrDefault(post.Place.Stream), post.Place.Position);
+        if (_positions.Count > MaxStreams)
+            _positions.RemoveAt(0);
+    }
+
+    private PostAuthor AuthorOf(string id)
+    {
+        if (_authors.TryGetValue(id, out var author))
+            return author;
+
+        // At least half of them go, so the search is rare.
+        if (_authors.Count >= MinAuthors + (2 * (room.Members.Count + _posts.Count)))
+        {
+            foreach (var (gone, _) in _authors.Where(each => each.Value.Kept == 0 && room.Members.Find(each.Key) is null).ToArray())
+                _authors.Remove(gone);
+        }
+
+        return _authors[id] = new PostAuthor();
+    }
+
+    private void Keep(RoomPost post, PostAuthor author)
+    {
+        if (post.Message.IsEmpty)
+        {
+            author.Dropped = post;
+            return;
+        }
+
+        post.History = this;
+        author.Kept++;
+        _posts.Enqueue(budget.Posts.AddLast(post));
+        _bytes += post.Cost;
+        budget.HistoryBytes += post.Cost;
+        while (_bytes > settings.Rooms.HistoryBytes)
+            DropOldest();
+        while (budget.HistoryBytes > settings.Rooms.MaxHistoryBytes)
+            budget.Posts.First!.Value.History!.DropOldest();
+    }
+
+    private void DropOldest()
+    {
+        var node = _posts.Dequeue();
+        var post = node.Value;
+        budget.Posts.Remove(node);
+        _bytes -= post.Cost;
+        budget.HistoryBytes -= post.Cost;
+        var author = _authors[post.Author];
+        author.Kept--;
+        author.Dropped = new RoomPost(post.Author, post.User, post.Place, post.Numbers, message: default);
+    }
+
+    private sealed class PostAuthor
+    {
+        public ulong Stay { get; set; }
+
+        public ulong Last { get; set; }
+
+        /// <summary>The number of its posts in the history.</summary>
+        public int Kept { get; set; }
+
+        /// <summary>Its last post that the history no longer has, without the message.</summary>
+        public RoomPost? Dropped { get; set; }
+    }
+}

@@ -1,0 +1,63 @@
+using Google.Protobuf;
+using HyperToken.Overlay.Clients;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Relaying;
+
+/// <summary>One message with numbered broadcasts of a member, and its place in the stream of the relay that took it.</summary>
+internal sealed class RoomPost
+{
+    /// <summary>About how much memory a post takes beside its message.</summary>
+    private const int Overhead = 512;
+
+    private readonly int _messageLength;
+    private ReadOnlyMemory<byte> _item;
+    private ServerMessage? _replay;
+
+    /// <param name="author">The id of the member.</param>
+    /// <param name="user">Its user, or empty.</param>
+    /// <param name="place">The place in the relay's stream.</param>
+    /// <param name="numbers">The place among the author's posts.</param>
+    /// <param name="message">The message in JSON, with its sender's address. Empty if it is no longer kept.</param>
+    public RoomPost(string author, string user, Place place, PostNumbers numbers, ReadOnlySpan<byte> message)
+    {
+        (Author, User, Place, Numbers, _messageLength) = (author, user, place, numbers, message.Length);
+        _item = message.IsEmpty ? default : RoomNotices.Broadcast(author, user, numbers, message);
+    }
+
+    public string Author { get; }
+
+    public string User { get; }
+
+    public Place Place { get; }
+
+    public PostNumbers Numbers { get; }
+
+    /// <summary>The addresses of clients that have it from its author.</summary>
+    public IReadOnlySet<string>? Direct { get; set; }
+
+    /// <summary>The history that keeps it.</summary>
+    public RoomHistory? History { get; set; }
+
+    /// <summary>The post as an item of the news.</summary>
+    public ReadOnlyMemory<byte> Item => _item.IsEmpty ? _item = RoomNotices.Broadcast(Author, User, Numbers, message: default) : _item;
+
+    /// <summary>The message, which is the last field of the item.</summary>
+    public ReadOnlyMemory<byte> Message => _messageLength == 0 ? default : _item[^(_messageLength + 1)..^1];
+
+    public int Cost => _messageLength + Overhead;
+
+    /// <summary>The post as news of its own. Thousands may come back at once, and they share it.</summary>
+    public ServerMessage Replay => _replay ??= RoomNotices.News([Item]).ToMessage();
+
+    /// <summary>Reads what another relay has sent. The message is null for a post that is no longer kept.</summary>
+    public static RoomPost Of(RoomBroadcast sent, ServerMessage? message, IReadOnlySet<string>? direct) =>
+        new(sent.Author, sent.User, sent.Place, sent.Post, message is null ? default : message.In(MessageFormat.Json).Span) { Direct = direct };
+
+    /// <summary>Whether a member with these positions has not been given the post.</summary>
+    public bool IsAfter(IReadOnlyDictionary<ulong, ulong> places) => Place.Position > places.GetValueOrDefault(Place.Stream);
+
+    /// <summary>Returns the post for another relay's history.</summary>
+    public RoomBroadcast ToCopy(string room) =>
+        new() { Room = room, Author = Author, User = User, Place = Place, Post = Numbers, Message = UnsafeByteOperations.UnsafeWrap(Message) };
+}

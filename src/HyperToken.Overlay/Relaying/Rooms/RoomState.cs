@@ -1,0 +1,118 @@
+using HyperToken.Overlay.Clients;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Relaying;
+
+/// <summary>
+/// One copy of the object that a room shares. For each key the entry with the highest stamp wins, so copies that have got the same
+/// entries are equal, in whatever order and however often these came. Entries are shared, and must not be changed.
+/// </summary>
+internal sealed class RoomState
+{
+    /// <summary>The number of characters of keys and values up to which members write.</summary>
+    public const int MaxCharacters = 256 << 10;
+
+    /// <summary>A deleted key keeps its entry, so that an older write cannot bring it back.</summary>
+    private const int MaxDeleted = 1000;
+
+    /// <summary>About how much memory an entry takes beside its texts.</summary>
+    private const int EntryCost = 160;
+
+    /// <summary>A time in the year 2248. Much higher stamps would leave no room for later writes.</summary>
+    private const double MaxTime = 1L << 43;
+
+    private static readonly Comparer<StateEntry> ByAge = Comparer<StateEntry>.Create((one, other) =>
+        one.Stamp != other.Stamp ? one.Stamp.CompareTo(other.Stamp) : string.CompareOrdinal(one.Key, other.Key));
+
+    private readonly Dictionary<string, StateEntry> _entries = [];
+    private readonly SortedSet<StateEntry> _deleted = new(ByAge);
+    private long _deletedCharacters;
+    private ServerMessage? _snapshot;
+
+    public IReadOnlyCollection<StateEntry> Entries => _entries.Values;
+
+    public bool IsEmpty => _entries.Count == 0;
+
+    /// <summary>The length of the keys that have a value, and of their values.</summary>
+    public long Characters { get; private set; }
+
+    /// <summary>About how much memory the entries take.</summary>
+    public long Bytes => (sizeof(char) * (Characters + _deletedCharacters)) + ((long)EntryCost * _entries.Count);
+
+    /// <summary>Equal for equal copies.</summary>
+    public ulong Digest { get; private set; }
+
+    public double LastStamp { get; private set; }
+
+    /// <summary>All entries as one message. Members that enter share it until the next change.</summary>
+    public ServerMessage Snapshot => _snapshot ??= RoomNotices.State(_entries.Values);
+
+    /// <summary>Returns a number above another one, and near the date. Its random fraction keeps those of two writers apart.</summary>
+    public static double StampAfter(double stamp, DateTimeOffset date, ulong random) =>
+        Math.Max(date.ToUnixTimeMilliseconds(), Math.Floor(stamp) + 1) + (random % 1024 / 1024.0);
+
+    /// <summary>Whether a stamp or rank is a time, or not far above the highest that is known.</summary>
+    public static bool IsPlausible(double stamp, double highest) => stamp > 0 && stamp <= Math.Max(MaxTime, highest + (1 << 20));
+
+    /// <summary>Whether pages can read an entry.</summary>
+    public static bool IsValid(StateEntry entry) =>
+        double.IsFinite(entry.Stamp) && (entry.Value.Length == 0 || MemberMessage.IsJson(entry.Value));
+
+    /// <summary>Returns the FNV-1a hash of a text and a number, mixed so that sums of such hashes do not cancel out.</summary>
+    public static ulong HashOf(string text, ulong number)
+    {
+        var hash = 0xcbf29ce484222325;
+        foreach (var character in text)
+            hash = (hash ^ character) * 0x100000001b3;
+
+        return new RandomSource(hash ^ number).NextBits();
+    }
+
+    public StateEntry? Find(string key) => _entries.GetValueOrDefault(key);
+
+    /// <summary>Whether an entry would replace the one for its key.</summary>
+    public bool IsNews(StateEntry entry) => Find(entry.Key) is not { } known
+        || entry.Stamp > known.Stamp || (entry.Stamp == known.Stamp && string.CompareOrdinal(entry.Value, known.Value) > 0);
+
+    /// <summary>Returns by how many characters an entry would make the state grow.</summary>
+    public long GrowthBy(StateEntry entry) => LengthOf(entry) - LengthOf(Find(entry.Key));
+
+    /// <summary>Returns by how much memory an entry would make the state grow, at most.</summary>
+    public long CostOf(StateEntry entry) => Find(entry.Key) is { } known
+        ? sizeof(char) * (long)(entry.Value.Length - known.Value.Length)
+        : EntryCost + (sizeof(char) * ((long)entry.Key.Length + entry.Value.Length));
+
+    /// <summary>Replaces the entry for a key.</summary>
+    public void Set(StateEntry entry)
+    {
+        Remove(entry.Key);
+        _entries.Add(entry.Key, entry);
+        Account(entry, 1);
+        LastStamp = Math.Max(LastStamp, entry.Stamp);
+        if (entry.Value.Length == 0)
+            _deleted.Add(entry);
+
+        while (_deleted.Count > MaxDeleted || _deletedCharacters > MaxCharacters)
+            Remove(_deleted.Min!.Key);
+    }
+
+    /// <summary>Forgets a key, as if it had never been written.</summary>
+    public void Remove(string key)
+    {
+        if (!_entries.Remove(key, out var entry))
+            return;
+
+        Account(entry, -1);
+        _deleted.Remove(entry);
+    }
+
+    private static long LengthOf(StateEntry? entry) => entry is { Value.Length: > 0 } ? entry.Key.Length + entry.Value.Length : 0;
+
+    private void Account(StateEntry entry, int sign)
+    {
+        Characters += sign * LengthOf(entry);
+        _deletedCharacters += entry.Value.Length == 0 ? sign * entry.Key.Length : 0;
+        Digest ^= HashOf(entry.Key, HashOf(entry.Value, BitConverter.DoubleToUInt64Bits(entry.Stamp)));
+        _snapshot = null;
+    }
+}
