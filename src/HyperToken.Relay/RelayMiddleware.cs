@@ -1,6 +1,9 @@
+using System.Runtime.CompilerServices;
 using Akka.Actor;
+using Akka.Configuration;
 using HyperToken.Relay.Clients;
 using HyperToken.Relay.Overlay;
+using HyperToken.Relay.Rooms;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
@@ -19,7 +22,25 @@ public static class RelayMiddleware
     /// <param name="application">The application. Its services have the <see cref="ActorSystem"/>, as with Akka.Hosting.</param>
     /// <param name="path">Where clients connect.</param>
     /// <param name="settings">Limits for clients, and how the relay works. By default, those of the actor system's configuration (<c>hypertoken.relay</c>).</param>
-    public static IApplicationBuilder UseHyperTokenRelay(this IApplicationBuilder application, string path = "/relay", ClientSettings? settings = null)
+    public static IApplicationBuilder UseHyperTokenRelay(this IApplicationBuilder application, string path = "/relay", ClientSettings? settings = null) =>
+        Use(application, path, config => settings ?? ClientSettings.Create(config));
+
+    /// <summary>
+    /// Does the same at a path, and asks the application what each client may do. Call it after <c>UseAuthentication</c>, which finds
+    /// the user. The settings are those of the actor system's configuration.
+    /// </summary>
+    /// <param name="application">The application. Its services have the <see cref="ActorSystem"/>, as with Akka.Hosting.</param>
+    /// <param name="path">Where clients connect, such as <c>/relay</c>.</param>
+    /// <param name="authorize">See <see cref="ClientSettings.Authorize"/>.</param>
+    [OverloadResolutionPriority(-1)]
+    public static IApplicationBuilder UseHyperTokenRelay(
+        this IApplicationBuilder application, string path, Func<RoomAccessRequest, ValueTask<RoomAccess>> authorize)
+    {
+        ArgumentNullException.ThrowIfNull(authorize);
+        return Use(application, path, config => ClientSettings.Create(config) with { Authorize = authorize });
+    }
+
+    private static IApplicationBuilder Use(IApplicationBuilder application, string path, Func<Config, ClientSettings> settings)
     {
         ArgumentNullException.ThrowIfNull(application);
         RequestDrain.Arrange(application.ApplicationServices, system: null);
@@ -33,7 +54,7 @@ public static class RelayMiddleware
     }
 
     /// <summary>The relay and the listener of the peer that runs now. They start with the first request: the web application is built before the peer starts.</summary>
-    private sealed class Edge(IServiceProvider services, string path, ClientSettings? settings)
+    private sealed class Edge(IServiceProvider services, string path, Func<Config, ClientSettings> settings)
     {
         private readonly Lock _lock = new();
         private HyperTokenPeer? _peer;
@@ -64,7 +85,7 @@ public static class RelayMiddleware
                     var system = services.GetRequiredService<ActorSystem>();
                     _peer = HyperTokenExtension.For(system).FindPeer();
                     _overlay = _peer is null ? null : new OverlayEndpoint(_peer, settings: null);
-                    _relay = _peer is null ? null : StartRelayAsync(_peer, settings ?? ClientSettings.Create(system.Settings.Config));
+                    _relay = _peer is null ? null : StartRelayAsync(_peer, settings(system.Settings.Config));
                 }
 
                 return (_overlay, _relay);

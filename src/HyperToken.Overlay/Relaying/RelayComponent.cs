@@ -301,8 +301,8 @@ public sealed class RelayComponent
     public void Leave(Instant now, IRelayOutput output) =>
         new RelayTurn(now, output).Publish(new RelayMessage { Farewell = new Farewell() });
 
-    /// <summary>Tells new clients the rate limit and the TURN servers of other settings.</summary>
-    internal void Reload(RelaySettings settings) => _module.Settings = settings;
+    /// <summary>Tells new clients the rate limit and the TURN servers of other settings, and other relays the address.</summary>
+    internal void Reload(RelaySettings settings) => (_module.Settings, _presence.Address) = (settings, settings.Address);
 
     /// <summary>Has clients wait for their rooms until the relay knows those of its network. Call it before the first client connects.</summary>
     internal void ExpectRelays(Instant now) => _start.BeginLearning(now);

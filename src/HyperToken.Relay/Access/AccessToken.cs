@@ -17,14 +17,21 @@ internal sealed class AccessToken
     /// <param name="others">Those that are accepted too, while the token changes.</param>
     public static AccessToken? Of(string? token, IReadOnlyList<string> others) => token is null ? null : new AccessToken([token, .. others]);
 
+    /// <summary>Returns the token in a request's address or headers, or null.</summary>
+    public static string? Find(HttpRequest request) => request.Query["token"] is [{ } token] ? token : InHeaderOf(request);
+
     /// <summary>Whether a request has the token in its headers or, because browsers cannot set any for a WebSocket, in its address.</summary>
     /// <remarks>People paste tokens in base64 into addresses, where a plus sign stands for a space.</remarks>
     public bool IsBroughtBy(HttpRequest request) =>
         IsInHeaderOf(request) || (request.Query["token"] is [{ } token] && (IsSame(token) || IsSame(token.Replace(' ', '+'))));
 
     /// <summary>Whether a request has the token in its headers.</summary>
-    public bool IsInHeaderOf(HttpRequest request) =>
-        request.Headers.Authorization.ToString() is var text && text.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase) && IsSame(text[Scheme.Length..].Trim());
+    public bool IsInHeaderOf(HttpRequest request) => InHeaderOf(request) is { } token && IsSame(token);
+
+    private static string? InHeaderOf(HttpRequest request) =>
+        request.Headers.Authorization.ToString() is var text && text.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase)
+            ? text[Scheme.Length..].Trim()
+            : null;
 
     private bool IsSame(string token) => Hash(token) is var brought && _hashes.Any(hash => CryptographicOperations.FixedTimeEquals(brought, hash));
 

@@ -12,7 +12,7 @@ namespace HyperToken.Relay.Clients;
 /// Sends messages to one client. The relay's actor owns it: it adds messages while it routes, and writes them when it has routed everything that waited.
 /// While the client is slow, one write is pending and further messages wait here.
 /// </summary>
-internal sealed class ClientConnection : IClientPort
+internal sealed class ClientConnection : IClientPort, IClientTraits
 {
     private const int MaxWriteBytes = 64 << 10;
     private const int MaxUnhandledMessages = 64;
@@ -69,6 +69,8 @@ internal sealed class ClientConnection : IClientPort
 
     /// <summary>Whether the client has said that it makes and finds claims.</summary>
     public bool HasClaims { get; set; }
+
+    public ClientTraits Traits { get; set; } = new();
 
     /// <summary>Limits how many messages of the client may wait for the actor.</summary>
     public ReadCredit Credit { get; } = new(MaxUnhandledMessages, MaxUnhandledBytes);

@@ -3,8 +3,10 @@ using System.Net;
 using System.Net.Sockets;
 using System.Net.WebSockets;
 using Akka.Actor;
+using HyperToken.Overlay.Relaying;
 using HyperToken.Relay.Access;
 using HyperToken.Relay.Overlay;
+using HyperToken.Relay.Rooms;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
@@ -74,7 +76,7 @@ internal sealed class ClientEndpoint
         }
 
         var door = _door;
-        if (door.Token?.IsBroughtBy(context.Request) == false)
+        if (door.Token?.IsBroughtBy(context.Request) == false || !await TryAuthenticateAsync(context).ConfigureAwait(false))
         {
             // A page cannot see why its WebSocket has failed, and asks again with a plain request.
             context.Response.Headers.AccessControlAllowOrigin = "*";
@@ -113,6 +115,17 @@ internal sealed class ClientEndpoint
         }
     }
 
+    private async Task<bool> TryAuthenticateAsync(HttpContext context)
+    {
+        if (_memory.Settings.Authenticate is not { } authenticate)
+            return true;
+        if (AccessToken.Find(context.Request) is not { } token || await authenticate(token).ConfigureAwait(false) is not { } user)
+            return false;
+
+        context.User = user;
+        return true;
+    }
+
     private Door DoorOf(ClientSettings settings, OverlayListenerSettings listener)
     {
         // The relay pings its clients itself, with one timer for all of them.
@@ -144,13 +157,26 @@ internal sealed class ClientEndpoint
         if (context.Features.Get<IHttpMinResponseDataRateFeature>() is { } rate)
             rate.MinDataRate = null;
 
+        var guard = _memory.Settings.Authorize is { } authorize ? new RoomGuard(_memory, context, authorize) : null;
+        var start = context.Request.Query["hypertoken-start"].FirstOrDefault();
+        var traits = new ClientTraits
+        {
+            CanBeMember = start is not null && ModuleVersionOf(context.Request) > 0,
+            SkipsLobby = start == "room",
+            User = guard?.User ?? "",
+            Lobby = guard is null ? null : await guard.AskAboutLobbyAsync().ConfigureAwait(false),
+        };
+
         // Browsers drop a connection if they have offered subprotocols and the server names none of them.
         var socket = await context.WebSockets.AcceptWebSocketAsync(context.WebSockets.WebSocketRequestedProtocols.FirstOrDefault()).ConfigureAwait(false);
         var connection = context.Features.GetRequiredFeature<ClientConnection>();
-        (connection.Session, connection.ModuleVersion) = (SessionOf(context.Request), ModuleVersionOf(context.Request));
+        (connection.Traits, connection.ModuleVersion) = (traits, ModuleVersionOf(context.Request));
+
+        // No user can take over the session of another.
+        connection.Session = SessionOf(context.Request) is { } session ? $"{session.Length} {session}{traits.User}" : null;
         connection.HasClaims = context.Request.Query["hypertoken-claims"].FirstOrDefault() == "1";
         _relay.Tell(new RelayActor.Connected(connection), ActorRefs.NoSender);
-        var end = await ReadAsync(socket, connection, HostStop.Of(context)).ConfigureAwait(false);
+        var end = await ReadAsync(socket, connection, guard, HostStop.Of(context)).ConfigureAwait(false);
         _relay.Tell(new RelayActor.Disconnected(connection, end, CloseContent.Of(socket)), ActorRefs.NoSender);
 
         // Give the client time to take what was sent last. A relay that has stopped sends nothing more.
@@ -173,12 +199,12 @@ internal sealed class ClientEndpoint
         int.TryParse(request.Query["hypertoken-client"].FirstOrDefault(), NumberStyles.None, CultureInfo.InvariantCulture, out var version) ? version : 0;
 
     /// <summary>Reads until the client has gone. A relay that stops cuts the connection, and a web server that stops has the relay close it.</summary>
-    private async Task<ReadEnd> ReadAsync(WebSocket socket, ClientConnection connection, CancellationToken hostStop)
+    private async Task<ReadEnd> ReadAsync(WebSocket socket, ClientConnection connection, RoomGuard? guard, CancellationToken hostStop)
     {
         await using var cut = _memory.Stopped.Register(connection.Abort).ConfigureAwait(false);
         await using var close = hostStop
             .Register(() => _relay.Tell(new RelayActor.Refused(connection, CloseReason.Stopping), ActorRefs.NoSender)).ConfigureAwait(false);
-        return await new ClientReader(_memory, _relay, connection).RunAsync(socket).ConfigureAwait(false);
+        return await new ClientReader(_memory, _relay, connection, guard).RunAsync(socket).ConfigureAwait(false);
     }
 
     private ClientStream Tap(HttpContext context, Stream stream, bool isInline, RequestAbort abort, IPAddress address)

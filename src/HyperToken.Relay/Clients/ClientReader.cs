@@ -3,6 +3,7 @@ using System.Text;
 using Akka.Actor;
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Relaying;
+using HyperToken.Relay.Rooms;
 
 namespace HyperToken.Relay.Clients;
 
@@ -17,14 +18,16 @@ internal sealed class ClientReader
     private readonly RelayMemory _memory;
     private readonly IActorRef _relay;
     private readonly ClientConnection _connection;
+    private readonly RoomGuard? _guard;
     private readonly int _maxBytes;
     private readonly MessageLimit? _limit;
     private readonly MessageRate? _rate;
     private byte[] _buffer = new byte[BufferBytes];
     private CloseReason? _refusal;
 
-    public ClientReader(RelayMemory memory, IActorRef relay, ClientConnection connection)
+    public ClientReader(RelayMemory memory, IActorRef relay, ClientConnection connection, RoomGuard? guard)
     {
+        _guard = guard;
         _memory = memory;
         _relay = relay;
         _connection = connection;
@@ -112,6 +115,9 @@ internal sealed class ClientReader
     {
         await _connection.Credit.AcquireAsync(bytes.Length).ConfigureAwait(false);
         var error = ClientMessage.TryRead(bytes, _maxBytes, hasModule: _connection.ModuleVersion > 0, out var message);
+        if (_guard is not null && message is not null)
+            message = await _guard.CheckAsync(message).ConfigureAwait(false);
+
         _relay.Tell(new RelayActor.Received(_connection, bytes.Length, ClientMessage.FormatOf(bytes.Span), message, error), ActorRefs.NoSender);
     }
 

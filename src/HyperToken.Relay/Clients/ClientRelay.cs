@@ -1,5 +1,8 @@
+using System.Runtime.CompilerServices;
 using Akka.Actor;
+using Akka.Event;
 using HyperToken.Relay.Overlay;
+using HyperToken.Relay.Rooms;
 
 namespace HyperToken.Relay.Clients;
 
@@ -11,7 +14,11 @@ namespace HyperToken.Relay.Clients;
 public sealed class ClientRelay : IAsyncDisposable
 {
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(10);
+    private static readonly ConditionalWeakTable<HyperTokenPeer, SemaphoreSlim> Starts = [];
     private readonly IActorRef _actor;
+
+    /// <summary>Whether it was started for server code in rooms, and nobody has asked for a relay for clients since.</summary>
+    private bool _isForRooms;
 
     private ClientRelay(IActorRef actor, RelayMemory memory)
     {
@@ -41,14 +48,11 @@ public sealed class ClientRelay : IAsyncDisposable
     public static async Task<ClientRelay> StartAsync(HyperTokenPeer peer, ClientSettings? settings = null)
     {
         ArgumentNullException.ThrowIfNull(peer);
-        var memory = new RelayMemory(peer, settings ?? new ClientSettings());
-        var relay = new ClientRelay(await peer.StartCompanionAsync(RelayActor.Props(memory), "relay").ConfigureAwait(false), memory);
-        peer.CountClients = () => relay.Clients;
-        RelayMeter.Add(relay);
-        memory.Stopped.Register(() => RelayMeter.Remove(relay));
-        peer.Extension.Relays.Add(relay, () => relay.DisposeAsync().AsTask(), memory.Stopped);
-        return relay;
+        return await StartInTurnAsync(peer, settings ?? new ClientSettings()).ConfigureAwait(false);
     }
+
+    /// <summary>Returns the peer's relay. If it has none, it starts one with the settings of the actor system.</summary>
+    internal static Task<ClientRelay> FindOrStartAsync(HyperTokenPeer peer) => StartInTurnAsync(peer, settings: null);
 
     /// <summary>Lists the busiest clients.</summary>
     internal Task<ClientsView> ListClientsAsync() => Memory.Peer.AskAsync<ClientsView>(_actor, new RelayActor.ListClients());
@@ -57,7 +61,14 @@ public sealed class ClientRelay : IAsyncDisposable
     internal void Reload(ClientSettings settings, OverlayListenerSettings listener)
     {
         var running = Memory.Settings;
-        Memory.Settings = settings with { MaxMessageBytes = running.MaxMessageBytes, Relay = running.Relay with { Ice = settings.Relay.Ice } };
+        Memory.Settings = settings with
+        {
+            MaxMessageBytes = running.MaxMessageBytes,
+            RoomFolder = running.RoomFolder,
+            Authorize = running.Authorize,
+            Authenticate = settings.Authenticate ?? running.Authenticate,
+            Relay = running.Relay with { Ice = settings.Relay.Ice },
+        };
         _actor.Tell(new RelayActor.Reloaded(), ActorRefs.NoSender);
         Endpoint.Reload(settings, listener);
     }
@@ -67,5 +78,62 @@ public sealed class ClientRelay : IAsyncDisposable
     {
         _actor.Tell(RelayActor.Stop.Instance, ActorRefs.NoSender);
         await Task.Delay(StopLimit, Memory.Stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Other relays know a relay by its peer, so server code and clients have to share one.</summary>
+    private static async Task<ClientRelay> StartInTurnAsync(HyperTokenPeer peer, ClientSettings? settings)
+    {
+        var turn = Starts.GetValue(peer, _ => new SemaphoreSlim(1));
+        await turn.WaitAsync().ConfigureAwait(false);
+        try
+        {
+            var system = peer.Extension.System;
+            var running = peer.Extension.Relays.Owners.OfType<ClientRelay>()
+                .FirstOrDefault(relay => relay.Memory.Peer == peer && !relay.Stopped.IsCancellationRequested);
+            if (running is not null && (settings is null || running._isForRooms))
+                return settings is null ? running : running.OpenForClients(settings);
+            if (settings is null && (peer.Stopped.IsCancellationRequested || CoordinatedShutdown.Get(system).ShutdownReason is not null))
+                throw new PeerUnavailableException($"Peer {peer.Id.ShortId} has stopped.");
+
+            var relay = await StartNewAsync(peer, settings ?? ClientSettings.Create(system.Settings.Config)).ConfigureAwait(false);
+            relay._isForRooms = settings is null;
+            return relay;
+        }
+        finally
+        {
+            turn.Release();
+        }
+    }
+
+    private static async Task<ClientRelay> StartNewAsync(HyperTokenPeer peer, ClientSettings settings)
+    {
+        if (settings.RoomFolder is { } folder)
+            RoomFolder.Prepare(folder);
+
+        var memory = new RelayMemory(peer, settings);
+        var relay = new ClientRelay(await peer.StartCompanionAsync(RelayActor.Props(memory), "relay").ConfigureAwait(false), memory);
+        peer.CountClients = () => relay.Clients;
+        RelayMeter.Add(relay);
+        memory.Stopped.Register(() => RelayMeter.Remove(relay));
+        peer.Extension.Relays.Add(relay, () => relay.DisposeAsync().AsTask(), memory.Stopped);
+        return relay;
+    }
+
+    /// <summary>A new relay would not have the rooms of this one.</summary>
+    private ClientRelay OpenForClients(ClientSettings settings)
+    {
+        var running = Memory.Settings;
+        var relay = running.Relay with { Address = settings.Relay.Address, Ice = settings.Relay.Ice };
+        if (relay != settings.Relay || running.RoomFolder != settings.RoomFolder)
+        {
+            Logging.GetLogger(Memory.Peer.Extension.System, typeof(ClientRelay)).Warning(
+                "Server code has entered a room before the relay was started, so Relay and RoomFolder of the given ClientSettings "
+                + "are not used. Put them into the configuration, under hypertoken.relay");
+        }
+
+        _isForRooms = false;
+        Memory.Settings = settings with { Relay = relay, RoomFolder = running.RoomFolder };
+        Reload(Memory.Settings, OverlayListenerSettings.Of(Memory.Peer));
+        return this;
     }
 }

@@ -1,9 +1,11 @@
+using System.Security.Claims;
 using Akka.Configuration;
 using HyperToken.Configuration;
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Relay.Access;
 using HyperToken.Relay.Admin;
+using HyperToken.Relay.Rooms;
 
 namespace HyperToken.Relay.Clients;
 
@@ -29,6 +31,18 @@ public sealed record ClientSettings
 
     /// <summary>The tokens that are accepted beside <see cref="ClientToken"/>.</summary>
     internal IReadOnlyList<string> OtherTokens { get; init; } = [];
+
+    /// <summary>
+    /// Decides what each client may do: outside rooms as it connects, and in each room that it asks for. Members then see each other's
+    /// users. If it throws or takes over 8 seconds, the client is refused. Null lets everybody do everything.
+    /// </summary>
+    public Func<RoomAccessRequest, ValueTask<RoomAccess>>? Authorize { get; init; }
+
+    /// <summary>Returns the user that a client's token names, or null if the token is not valid. Null if the host authenticates.</summary>
+    internal Func<string, Task<ClaimsPrincipal?>>? Authenticate { get; init; }
+
+    /// <summary>The folder in which the relay stores state that outlives its room, so that it survives restarts; null for none.</summary>
+    public string? RoomFolder { get; init; }
 
     /// <summary>The longest message of a client, in bytes, 1 or more. A longer one closes the client's connection with 1009.</summary>
     public int MaxMessageBytes { get; init; } = 16 << 20;
@@ -73,6 +87,7 @@ public sealed record ClientSettings
 
             // Settings are compared as records, so all empty lists have to be the same.
             OtherTokens = tokens.Skip(1).ToArray() is [_, ..] others ? others : Array.Empty<string>(),
+            RoomFolder = reader.Section("room").Text("folder") is { Length: > 0 } folder ? folder : null,
             MaxMessageBytes = reader.Size("max-message", 1 << 10, 64 << 20),
             MessageLimit = ReadLimit(reader.Section("rate-limit")),
             QueueBytes = reader.Size("queue", 1 << 10, 1 << 30),
@@ -110,6 +125,16 @@ public sealed record ClientSettings
         };
     }
 
+    private static RoomSettings ReadRooms(SettingsReader reader) => new()
+    {
+        MaxMembers = reader.Int("max-members", 1, 10_000_000),
+        MaxProfileBytes = reader.Size("max-profiles", 0, 1 << 30),
+        MaxBytes = reader.Size("memory", 0, 1 << 30),
+        HistoryBytes = reader.Size("history", 0, 1 << 30),
+        MaxHistoryBytes = reader.Size("all-history", 0, 1 << 30),
+        MaxKeepState = reader.Duration("max-keep-state", TimeSpan.Zero, TimeSpan.FromDays(3650)),
+    };
+
     private static RelaySettings ReadRelay(SettingsReader reader)
     {
         var heartbeat = reader.Duration("heartbeat-interval", TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(10));
@@ -117,6 +142,7 @@ public sealed record ClientSettings
         {
             Codec = reader.Choice("codec", MessageFormat.Json, MessageFormat.Binary),
             HasRooms = reader.Flag("rooms"),
+            Rooms = ReadRooms(reader.Section("room")),
             MaxPresence = reader.Int("max-presence", 0, 1_000_000),
             HeartbeatInterval = heartbeat,
             SilenceLimit = reader.Duration("silence-limit", heartbeat + TimeSpan.FromMilliseconds(1), TimeSpan.FromHours(1)),

@@ -26,8 +26,12 @@ internal sealed class ClientTurnover
     /// <summary>Notes a client that has connected.</summary>
     public void Came(ClientConnection connection, Instant now) => Collect(_arriving, connection, now);
 
-    /// <summary>Notes a client whose connection has ended.</summary>
-    public void Left(ClientConnection connection, Instant now) => Collect(_leaving, connection, now);
+    /// <summary>Notes a client that has said goodbye.</summary>
+    public void Left(ClientConnection connection, Instant now)
+    {
+        connection.Client!.Departure = Departure.Goodbye;
+        Collect(_leaving, connection, now);
+    }
 
     /// <summary>Notes a client whose connection broke. If it has a session, it may come back.</summary>
     public void Lost(ClientConnection connection, Instant now)
@@ -35,7 +39,7 @@ internal sealed class ClientTurnover
         if (_relay.TryKeep(connection.Client!, now))
             connection.Client = null;
         else
-            Left(connection, now);
+            Collect(_leaving, connection, now);
     }
 
     /// <summary>Tells the relay, if it is time.</summary>

@@ -29,8 +29,15 @@ internal static class CloseContent
         closed.CloseStatus is { } status and not WebSocketCloseStatus.Empty ? Write(status, closed.CloseStatusDescription ?? "") : default;
 
     /// <summary>Whether a client that closed the connection with these words will not come back.</summary>
-    public static bool IsGoodbye(ReadOnlySpan<byte> content) =>
-        content.IsEmpty || BinaryPrimitives.ReadUInt16BigEndian(content) == (ushort)WebSocketCloseStatus.NormalClosure;
+    /// <param name="content">The content of its close frame.</param>
+    /// <param name="hasModule">Whether it uses <c>hypertoken.js</c>. Firefox closes with 1001 before such a page can say goodbye.</param>
+    public static bool IsGoodbye(ReadOnlySpan<byte> content, bool hasModule) =>
+        content.IsEmpty || (WebSocketCloseStatus)BinaryPrimitives.ReadUInt16BigEndian(content) switch
+        {
+            WebSocketCloseStatus.NormalClosure => true,
+            WebSocketCloseStatus.EndpointUnavailable => hasModule,
+            _ => false,
+        };
 
     private static byte[] Write(WebSocketCloseStatus status, string words)
     {

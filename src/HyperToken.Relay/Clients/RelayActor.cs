@@ -1,5 +1,3 @@
-using System.Buffers.Binary;
-using System.Security.Cryptography;
 using Akka.Actor;
 using Akka.Event;
 using HyperToken.Configuration;
@@ -7,6 +5,7 @@ using HyperToken.Overlay;
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Peers;
+using HyperToken.Relay.Rooms;
 
 namespace HyperToken.Relay.Clients;
 
@@ -26,6 +25,8 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     private readonly Queue<Received> _heldUp = [];
 
     private readonly ClientTurnover _turnover;
+    private readonly LocalClients _local;
+    private readonly RoomFolder? _folder;
 
     // Messages and disconnections of clients, kept in order while other clients catch up. Senders get no further credit meanwhile, so their sockets wait too.
     private readonly Queue<IClientEvent> _waiting = [];
@@ -39,13 +40,15 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     public RelayActor(RelayMemory memory)
     {
         _memory = memory;
-        _relay = new RelayComponent(memory.Peer.Id, CoreSettings, () => BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)))
+        _relay = new RelayComponent(memory.Peer.Id, CoreSettings, RelayMemory.DrawSecret)
         {
             TimeOrigin = memory.Clock.Origin,
         };
         _output = new RelayOutput(memory.Peer, Self);
         _writer = new ClientWriter(Self);
         _turnover = new ClientTurnover(_relay, _writer);
+        _local = new LocalClients(_relay, _output);
+        _folder = memory.Settings.RoomFolder is { } folder ? new RoomFolder(folder, _relay.Rooms, _log) : null;
         _overfull = connection => Close(connection, CloseReason.TooSlow);
     }
 
@@ -65,6 +68,11 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     {
         _timer = new DeadlineTimer(Timers, _memory.Clock);
         _timer.Arm(_lookAt);
+        _folder?.Load(_memory.Clock.Now);
+        _relay.IsAlone = !_memory.Peer.HasLinks;
+        if (!_relay.IsAlone || _memory.Peer.Obstacle is not null)
+            _relay.ExpectRelays(_memory.Clock.Now);
+
         Context.Watch(_memory.Peer.Actor);
         _log.Info("The relay of peer {Peer} takes clients", _memory.Peer.Id.ShortId);
     }
@@ -87,8 +95,11 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             connection.Abort(CloseReason.Stopping);
         }
 
+        _folder?.SaveNow(_memory.Clock.Now);
         if (!_isRestarting)
             _memory.Stop();
+
+        _local.EndAll();
     }
 
     protected override void OnReceive(object message)
@@ -97,7 +108,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         message = CompanionEvent.Unwrap(message);
         switch (message)
         {
-            case IClientEvent happened when _waiting.Count > 0 || (happened is Received && _writer.IsBehind(_now)):
+            case IClientEvent happened when _waiting.Count > 0 || (IsSaid(happened) && _writer.IsBehind(_now)):
                 _waiting.Enqueue(happened);
                 break;
             case IClientEvent happened:
@@ -182,6 +193,8 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             _timer.Arm(Instant.Min(Instant.Min(_relay.NextDeadline, _turnover.NextDeadline), _lookAt));
     }
 
+    private static bool IsSaid(IClientEvent happened) => happened is Received or LocalConnection.Said;
+
     private void Handle(IClientEvent happened)
     {
         switch (happened)
@@ -194,6 +207,9 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 break;
             case Disconnected disconnected:
                 Disconnect(disconnected);
+                break;
+            default:
+                _local.Handle(happened, _now);
                 break;
         }
     }
@@ -229,6 +245,8 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     {
         while (!_output.IsBehind && _heldUp.TryDequeue(out var received))
             received.From.Credit.Release(received.Bytes);
+
+        _local.GoOn();
     }
 
     private void Answer(Answered answered)
@@ -274,7 +292,8 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         // Count connections from before a crash, too.
         var connection = disconnected.Connection;
         _connections.Remove(connection);
-        if (connection.Client is not null && disconnected.End == ReadEnd.Closed && CloseContent.IsGoodbye(disconnected.LastWord.Span))
+        if (connection.Client is not null && disconnected.End == ReadEnd.Closed
+            && CloseContent.IsGoodbye(disconnected.LastWord.Span, connection.ModuleVersion > 0))
             _turnover.Left(connection, _now);
         else if (connection.Client is not null)
             _turnover.Lost(connection, _now);
@@ -295,6 +314,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             return;
 
         _lookAt = _now + LookEvery;
+        _folder?.SaveSoon(_now);
         _relay.TimeOrigin = _memory.Clock.Origin;
         _memory.Report = new RelayReport(_relay.Clients, _relay.Relays, _relay.RemoteClients, _relay.Counters.Copy()) { Paths = _relay.Paths };
         foreach (var connection in _connections)

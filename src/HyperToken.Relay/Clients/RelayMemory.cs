@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Peers;
 
@@ -30,6 +32,9 @@ internal sealed class RelayMemory
 
     /// <summary>Cancelled when the relay has stopped for good.</summary>
     public CancellationToken Stopped => _stopped.Token;
+
+    /// <summary>Returns 64 bits from a cryptographic random source.</summary>
+    public static ulong DrawSecret() => BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(sizeof(ulong)));
 
     /// <summary>Notes that the relay has stopped for good.</summary>
     public void Stop() => _stopped.Cancel();

@@ -25,6 +25,9 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
     /// <summary>The number of messages with changes that were published.</summary>
     public ulong Version { get; private set; }
 
+    /// <summary>The address at which clients connect to this relay.</summary>
+    public string Address { get; set; } = settings.Address;
+
     /// <summary>The number of heartbeats that were due.</summary>
     public long Heartbeats { get; private set; }
 
@@ -77,7 +80,7 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
         Heartbeats++;
         _heartbeatAt = turn.Now + settings.HeartbeatInterval;
         if (!isAlone)
-            turn.Publish(new RelayMessage { Presence = new Presence { Version = Version, Address = settings.Address, Place = stream.End } });
+            turn.Publish(new RelayMessage { Presence = new Presence { Version = Version, Address = Address, Place = stream.End } });
     }
 
     private void PublishRoster(RelayTurn turn)

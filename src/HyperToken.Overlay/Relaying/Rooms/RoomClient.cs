@@ -1,0 +1,213 @@
+using System.Text.Json;
+using HyperToken.Overlay.Clients;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Relaying;
+
+/// <summary>
+/// A member's side of a room that the relays keep, as <c>hypertoken.js</c> has it for pages. Server code enters rooms with it. It
+/// stays the same member over any number of connections, to whichever relay. Instances are not thread-safe.
+/// </summary>
+internal sealed class RoomClient
+{
+    private const int MaxKeptBytes = 2 << 20;
+
+    private readonly RoomWish _wish;
+    private readonly IRoomClientOutput _output;
+    private readonly Func<ulong> _secrets;
+    private readonly RoomView _view;
+    private readonly Queue<(ulong Number, ReadOnlyMemory<byte> Message, Instant At)> _posts = [];
+    private string _key = "";
+    private ulong _entries;
+    private ulong _lastPost;
+    private long _keptBytes;
+    private double _rank;
+    private Instant _heardAt;
+
+    public RoomClient(RoomWish wish, IRoomClientOutput output, Func<ulong> secrets)
+    {
+        (_wish, _output, _secrets) = (wish, output, secrets);
+        _view = new RoomView(output);
+    }
+
+    /// <summary>The id by which the others know it. Empty until a relay has welcomed it.</summary>
+    public string Id => _view.OwnId;
+
+    /// <summary>Whether it is connected, and the relay has let it in.</summary>
+    public bool IsInside { get; private set; }
+
+    /// <summary>What it knows of the room.</summary>
+    public RoomView View => _view;
+
+    /// <summary>Notes that the connection has ended. The next one begins with a welcome.</summary>
+    public void Disconnect() => IsInside = false;
+
+    /// <summary>Processes a message of the relay.</summary>
+    public void Receive(ReadOnlyMemory<byte> json, Instant now)
+    {
+        using var document = JsonDocument.Parse(json, new JsonDocumentOptions { MaxDepth = 2 * MemberMessage.MaxValueDepth });
+        var message = document.RootElement;
+        _heardAt = IsInside ? now : _heardAt;
+        switch (message.TryGetProperty("fromPeerId", out _) ? null : RoomView.TextOf(message, "type") ?? "error")
+        {
+            case "welcome":
+                Enter(message);
+                break;
+            case "room:joined" when message.TryGetProperty("member", out var member):
+                Entered(message, member, now);
+                break;
+            case "room:error":
+                _output.Refused(RoomView.TextOf(message, "message")!);
+                break;
+            case "error":
+                _output.Failed(RoomView.TextOf(message, "message")!);
+                break;
+            default:
+                _view.Take(message, IsInside);
+                break;
+        }
+    }
+
+    /// <summary>Tells all others in the room. It is sent again after a loss of the relay, if the next one lacks it.</summary>
+    public void Broadcast(string type, ReadOnlySpan<byte> payload, Instant now)
+    {
+        var writer = MessageOf(type, payload);
+        writer.Field(",\"room:post\":[1,"u8, _lastPost);
+        writer.Field(","u8, ++_lastPost);
+        writer.Raw("]"u8);
+        var message = writer.End();
+        _posts.Enqueue((_lastPost, message, now));
+        for (_keptBytes += message.Length; _keptBytes > MaxKeptBytes && _posts.Count > 1;)
+            _keptBytes -= _posts.Dequeue().Message.Length;
+
+        if (IsInside)
+            _output.Send(message);
+    }
+
+    /// <summary>Tells one client, without an acknowledgement.</summary>
+    public void SendTo(string id, string type, ReadOnlySpan<byte> payload)
+    {
+        var writer = new JsonWriter(payload.Length + RoomNotices.Reserve);
+        writer.Field("{\"type\":\"p2p\",\"targetPeerId\":"u8, id);
+        writer.Raw(",\"payload\":"u8);
+        writer.Raw(MessageOf(type, payload).End().Span);
+        _output.Send(writer.End());
+    }
+
+    /// <summary>Changes a key of the state.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">JSON, or empty to delete the key.</param>
+    /// <param name="date">The present date, by which concurrent writes are ordered.</param>
+    /// <returns>False if the state would be too large.</returns>
+    public bool TryWrite(string key, string value, DateTimeOffset date)
+    {
+        var state = _view.State;
+        var entry = new StateEntry { Key = key, Value = value, Stamp = RoomState.StampAfter(state.LastStamp, date, _secrets()) };
+        if (state.GrowthBy(entry) is > 0 and var growth && state.Characters + growth > RoomState.MaxCharacters)
+            return false;
+
+        _view.Set(entry, Id, _view.OwnUser);
+        if (IsInside)
+            SendWrites([entry]);
+
+        return true;
+    }
+
+    private static JsonWriter MessageOf(string type, ReadOnlySpan<byte> payload)
+    {
+        var writer = new JsonWriter(payload.Length + type.Length + (RoomNotices.Reserve / 4));
+        writer.Raw("{\"type\":"u8);
+        writer.String(type);
+        writer.Raw(",\"payload\":"u8);
+        writer.Raw(payload);
+        return writer;
+    }
+
+    private void Enter(JsonElement welcome)
+    {
+        if (Id.Length == 0)
+            (_view.OwnId, _key) = (RoomView.TextOf(welcome, "peerId")!, RoomView.TextOf(welcome, "key")!);
+
+        _view.BeginEntry();
+        var writer = new JsonWriter(_wish.Me.Length + RoomNotices.Reserve);
+        writer.Field("{\"type\":\"room:join\",\"create\":true,\"roomCode\":"u8, _wish.Code);
+        writer.Field(",\"member\":{\"id\":"u8, Id);
+        writer.Field(",\"key\":"u8, _key);
+        writer.Field(",\"stay\":1,\"entry\":"u8, ++_entries);
+        writer.Field(",\"rank\":"u8, _rank);
+        writer.Field(",\"memberList\":"u8, _wish.WantsList);
+        writer.Field(",\"keepState\":"u8, _wish.KeepState.TotalMilliseconds);
+        writer.Raw(",\"me\":"u8);
+        writer.Raw(_wish.Me);
+        if (_view.Places is { } places)
+            writer.Places(places);
+
+        writer.Raw("}"u8);
+        _output.Send(writer.End());
+    }
+
+    private void Entered(JsonElement answer, JsonElement member, Instant now)
+    {
+        (IsInside, _rank, _view.OwnUser) = (true, member.GetProperty("rank").GetDouble(), RoomView.TextOf(member, "user"));
+
+        // A relay that has never heard of this member cannot say what is missing. Only the last posts were in doubt.
+        var heard = member.TryGetProperty("heard", out var last) ? last.GetUInt64() : (ulong?)null;
+        foreach (var post in _posts.Where(post => heard is null ? post.At + Departure.Cut.Grace >= _heardAt : post.Number > heard))
+            _output.Send(post.Message);
+
+        _heardAt = now;
+        if (_view.EndEntry(answer) is [_, ..] unknown)
+            SendWrites(unknown);
+
+        _output.Entered();
+    }
+
+    private void SendWrites(IEnumerable<StateEntry> entries)
+    {
+        var writer = new JsonWriter(RoomNotices.Reserve);
+        writer.Entries("{\"type\":\"room:write\",\"entries\":"u8, entries);
+        _output.Send(writer.End());
+    }
+}
+
+/// <summary>How a <see cref="RoomClient"/> wants to be in a room.</summary>
+/// <param name="Code">The room.</param>
+internal sealed record RoomWish(string Code)
+{
+    /// <summary>Who it is, in JSON.</summary>
+    public string Me { get; init; } = "null";
+
+    public bool WantsList { get; init; } = true;
+
+    public TimeSpan KeepState { get; init; }
+}
+
+/// <summary>Another client in a room. Its <c>me</c> is JSON.</summary>
+internal sealed record KnownPeer(string Id, string? User, string Me);
+
+/// <summary>Receives what a <see cref="RoomClient"/> sends and learns. Values of JSON are valid only during the call.</summary>
+internal interface IRoomClientOutput
+{
+    /// <summary>Sends a message to the relay.</summary>
+    void Send(ReadOnlyMemory<byte> message);
+
+    /// <summary>The client is in the room, for the first time or again, and has its state.</summary>
+    void Entered();
+
+    /// <summary>The relay does not let the client in.</summary>
+    void Refused(string reason);
+
+    /// <summary>The relay has not carried out a request.</summary>
+    void Failed(string reason);
+
+    void Heard(string from, string? user, string type, JsonElement payload, bool isBroadcast);
+
+    /// <summary>At least so many broadcasts of an author are lost.</summary>
+    void Missed(string from, ulong count);
+
+    /// <summary>A peer has joined if it was null before, or has left if it is null now.</summary>
+    void PeerChanged(KnownPeer? before, KnownPeer? now);
+
+    /// <summary>A key has another value, which is JSON or empty. Values from a copy have no author.</summary>
+    void StateChanged(string key, string value, string? from, string? user);
+}

@@ -1,0 +1,249 @@
+using System.Runtime.InteropServices;
+using System.Text.Json;
+using HyperToken.Overlay.Clients;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Relaying;
+
+/// <summary>What a <see cref="RoomClient"/> knows of its room: the others, the state, and how far it has heard each author.</summary>
+internal sealed class RoomView(IRoomClientOutput output)
+{
+    /// <summary>More than a relay's history holds, so that nothing that it replays is heard twice.</summary>
+    private const int MaxAuthors = 20_000;
+
+    private static readonly JsonElement Null = JsonDocument.Parse("null").RootElement;
+
+    private readonly Dictionary<string, KnownPeer> _peers = [];
+    private readonly HashSet<string> _plain = [];
+    private Dictionary<string, (ulong Stay, ulong Last)> _heard = [];
+    private Dictionary<string, (ulong Stay, ulong Last)> _heardEarlier = [];
+    private StateEntry[] _snapshot = [];
+
+    public string OwnId { get; set; } = "";
+
+    public string? OwnUser { get; set; }
+
+    public IReadOnlyDictionary<string, KnownPeer> Peers => _peers;
+
+    public RoomState State { get; } = new();
+
+    /// <summary>The number of clients in the room, this one included.</summary>
+    public int Size { get; private set; }
+
+    /// <summary>The id of the page that has been in the room the longest, or null.</summary>
+    public string? Host { get; private set; }
+
+    /// <summary>The position in each stream, or null before the first entry.</summary>
+    public Dictionary<ulong, ulong>? Places { get; private set; }
+
+    /// <summary>Returns a field if it is a text. Clients write whole messages, so nothing in them is sure to be of its kind.</summary>
+    public static string? TextOf(JsonElement fields, string name)
+    {
+        if (FieldOf(fields, name) is not { ValueKind: JsonValueKind.String } text)
+            return null;
+
+        var reader = new Utf8JsonReader(JsonMarshal.GetRawUtf8Value(text));
+        reader.Read();
+        return JsonText.Read(reader);
+    }
+
+    public void BeginEntry()
+    {
+        _plain.Clear();
+        _snapshot = [];
+    }
+
+    /// <summary>Takes the relay's picture of the room.</summary>
+    /// <returns>The entries of the state that the relay lacks.</returns>
+    public StateEntry[] EndEntry(JsonElement answer)
+    {
+        var listed = answer.GetProperty("members").EnumerateArray().Select(PeerOf).Concat(_plain.Select(PlainPeer)).ToArray();
+        foreach (var id in _peers.Keys.Except(listed.Select(peer => peer.Id)).ToArray())
+            Remove(id);
+        foreach (var peer in listed)
+            Put(peer);
+
+        Places ??= [];
+        TakeHead(answer);
+        var theirs = new RoomState();
+        foreach (var entry in _snapshot)
+            theirs.Set(entry);
+
+        Merge(_snapshot, from: null, user: null);
+        _snapshot = [];
+        return [.. State.Entries.Where(theirs.IsNews)];
+    }
+
+    /// <summary>Processes a message of the relay about the room.</summary>
+    public void Take(JsonElement message, bool isInside)
+    {
+        if (TextOf(message, "fromPeerId") is { } sender)
+        {
+            Hear(sender, user: null, message, post: null);
+            return;
+        }
+
+        switch (TextOf(message, "type"))
+        {
+            case "peer:joined":
+                _plain.Add(TextOf(message, "peerId")!);
+                if (isInside)
+                    Put(PlainPeer(TextOf(message, "peerId")!));
+
+                break;
+            case "peer:left" when _plain.Remove(TextOf(message, "peerId")!):
+                Remove(TextOf(message, "peerId")!);
+                break;
+            case "room:state":
+                _snapshot = MemberMessage.EntriesOf(message.GetProperty("entries"));
+                break;
+            case "room:letter":
+                TakeItem(message);
+                break;
+            case "room:news":
+                foreach (var item in message.GetProperty("items").EnumerateArray())
+                    TakeItem(item);
+
+                TakeHead(message);
+                break;
+            case "room:refused":
+                TakeBack(message);
+                break;
+        }
+    }
+
+    /// <summary>Replaces an entry of the state.</summary>
+    public void Set(StateEntry entry, string? from, string? user)
+    {
+        var before = State.Find(entry.Key)?.Value ?? "";
+        State.Set(entry);
+        if (entry.Value != before)
+            output.StateChanged(entry.Key, entry.Value, from, user);
+    }
+
+    private static JsonElement FieldOf(JsonElement fields, string name) =>
+        fields.ValueKind == JsonValueKind.Object && fields.TryGetProperty(name, out var field) ? field : Null;
+
+    private static KnownPeer PeerOf(JsonElement member) => new(TextOf(member, "id")!, TextOf(member, "user"), FieldOf(member, "me").GetRawText());
+
+    private static KnownPeer PlainPeer(string id) => new(id, User: null, "null");
+
+    private static (ulong Stay, ulong Number)? NumbersOf(JsonElement pair) =>
+        pair.ValueKind == JsonValueKind.Array && pair.GetArrayLength() == 2
+        && pair[0].ValueKind == JsonValueKind.Number && pair[0].TryGetUInt64(out var stay)
+        && pair[1].ValueKind == JsonValueKind.Number && pair[1].TryGetUInt64(out var number)
+            ? (stay, number)
+            : null;
+
+    private void TakeHead(JsonElement message)
+    {
+        if (message.TryGetProperty("size", out var size))
+            (Size, Host) = (size.GetInt32(), TextOf(FieldOf(message, "host"), "id"));
+        if (Places is null || !message.TryGetProperty("at", out var at))
+            return;
+
+        foreach (var (stream, position) in MemberMessage.PlacesOf(at))
+            Places[stream] = Math.Max(position, Places.GetValueOrDefault(stream));
+    }
+
+    private void TakeItem(JsonElement item)
+    {
+        var (from, user, post) = (TextOf(item, "from"), TextOf(item, "user"), NumbersOf(FieldOf(item, "post")));
+        if (item.TryGetProperty("id", out _))
+            Put(PeerOf(item));
+        else if (TextOf(item, "left") is { } id)
+            Remove(id);
+        else if (item.TryGetProperty("entries", out var entries))
+            Merge(MemberMessage.EntriesOf(entries), from, user);
+        else if (from == OwnId)
+            return;
+        else if (item.TryGetProperty("message", out var message))
+            Hear(from!, user, message, post);
+        else if (post is { } lost)
+            IsNext(from!, lost, isLost: true);
+    }
+
+    private void Hear(string from, string? user, JsonElement message, (ulong Stay, ulong Number)? post)
+    {
+        var (type, payload) = (TextOf(message, "type"), FieldOf(message, "payload"));
+        var isBroadcast = string.IsNullOrEmpty(TextOf(message, "targetPeerId"));
+        if (!isBroadcast && type == "p2p")
+        {
+            Tell(payload);
+        }
+        else if (isBroadcast && type == "hypertoken:broadcasts" && payload.ValueKind == JsonValueKind.Array)
+        {
+            foreach (var broadcast in payload.EnumerateArray())
+                TellInTurn(broadcast);
+        }
+        else
+        {
+            TellInTurn(message);
+        }
+
+        void TellInTurn(JsonElement item)
+        {
+            if (post is null || IsNext(from, NumbersOf(FieldOf(item, "broadcast")) ?? post.Value, isLost: false))
+                Tell(item);
+        }
+
+        // Links, files and signalling are between pages.
+        void Tell(JsonElement item)
+        {
+            if (TextOf(item, "type") is { } kind && !kind.StartsWith("hypertoken:", StringComparison.Ordinal))
+                output.Heard(from, user, kind, FieldOf(item, "payload"), isBroadcast);
+        }
+    }
+
+    /// <summary>Notes the number of a broadcast, and reports those that it skips.</summary>
+    private bool IsNext(string author, (ulong Stay, ulong Number) numbers, bool isLost)
+    {
+        var isKnown = _heard.TryGetValue(author, out var last) || _heardEarlier.TryGetValue(author, out last);
+        if (isKnown && numbers.CompareTo(last) <= 0)
+            return false;
+
+        var missed = (isKnown && last.Stay == numbers.Stay ? numbers.Number - last.Last - 1 : 0) + (isLost ? 1UL : 0);
+        if (missed > 0)
+            output.Missed(author, missed);
+        if (_heard.Count >= MaxAuthors)
+            (_heardEarlier, _heard) = (_heard, []);
+
+        _heard[author] = numbers;
+        return true;
+    }
+
+    private void Merge(StateEntry[] entries, string? from, string? user)
+    {
+        foreach (var entry in entries.Where(State.IsNews))
+            Set(entry, from, user);
+    }
+
+    private void TakeBack(JsonElement refusal)
+    {
+        var valid = MemberMessage.EntriesOf(refusal.GetProperty("entries")).ToDictionary(entry => entry.Key);
+        foreach (var refused in MemberMessage.EntriesOf(refusal.GetProperty("refused")))
+        {
+            if (State.Find(refused.Key)?.Stamp != refused.Stamp)
+                continue;
+
+            Set(valid.GetValueOrDefault(refused.Key) ?? refused, from: null, user: null);
+            if (!valid.ContainsKey(refused.Key))
+                State.Remove(refused.Key);
+        }
+
+        output.Failed(TextOf(refusal, "message")!);
+    }
+
+    private void Put(KnownPeer peer)
+    {
+        var before = _peers.GetValueOrDefault(peer.Id);
+        if (peer.Id != OwnId && peer != before)
+            output.PeerChanged(before, _peers[peer.Id] = peer);
+    }
+
+    private void Remove(string id)
+    {
+        if (_peers.Remove(id, out var peer))
+            output.PeerChanged(peer, now: null);
+    }
+}

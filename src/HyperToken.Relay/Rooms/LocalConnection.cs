@@ -1,0 +1,82 @@
+using System.Threading.Channels;
+using Akka.Actor;
+using HyperToken.Overlay.Clients;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Relay.Clients;
+
+namespace HyperToken.Relay.Rooms;
+
+/// <summary>Connects server code to the relay in its process, as a WebSocket connects a page. It ends if too much waits in it.</summary>
+internal sealed class LocalConnection : IClientPort, IClientTraits
+{
+    private const int MessageCost = 64;
+
+    private readonly Channel<ReadOnlyMemory<byte>> _inbox = Channel.CreateUnbounded<ReadOnlyMemory<byte>>(new() { SingleReader = true });
+    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ClientRelay _relay;
+    private readonly CancellationTokenRegistration _stop;
+    private long _bytes;
+
+    public LocalConnection(ClientRelay relay, string user)
+    {
+        _relay = relay;
+        Traits = new ClientTraits { CanBeMember = true, SkipsLobby = true, IsServer = true, User = user };
+        _stop = relay.Stopped.Register(End);
+        relay.Actor.Tell(new Opened(this), ActorRefs.NoSender);
+    }
+
+    public ClientTraits Traits { get; }
+
+    public void Send(ReadOnlyMemory<byte> message, MessageFormat format, Urgency urgency)
+    {
+        // While less than the limit waits, a message of any length may follow.
+        if (Interlocked.Add(ref _bytes, message.Length + MessageCost) - message.Length <= _relay.Memory.Settings.QueueBytes)
+            _inbox.Writer.TryWrite(message);
+        else if (_inbox.Writer.TryComplete())
+            _relay.Memory.Counters.Count(CloseReason.TooSlow);
+    }
+
+    /// <summary>Returns the relay's messages until the connection ends.</summary>
+    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAllAsync()
+    {
+        await foreach (var message in _inbox.Reader.ReadAllAsync().ConfigureAwait(false))
+        {
+            Interlocked.Add(ref _bytes, -message.Length - MessageCost);
+            yield return message;
+        }
+    }
+
+    /// <summary>Gives the relay a message. The task ends when the relay has handled it and has room for more, or the connection ends.</summary>
+    public Task SayAsync(ReadOnlyMemory<byte> json)
+    {
+        if (ClientMessage.TryRead(json, json.Length, hasModule: true, out var message) is { } error)
+            throw new ArgumentException(error, nameof(json));
+
+        var handled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _relay.Actor.Tell(new Said(this, message!, handled), ActorRefs.NoSender);
+        return Task.WhenAny(handled.Task, _ended.Task);
+    }
+
+    /// <summary>Tells the relay that this connection is over. Without a goodbye, its member is expected back.</summary>
+    public void Close(bool isGoodbye)
+    {
+        if (!_ended.Task.IsCompleted)
+            _relay.Actor.Tell(new Closed(this, isGoodbye), ActorRefs.NoSender);
+
+        _stop.Dispose();
+        End();
+    }
+
+    /// <summary>Ends the connection from the relay's side.</summary>
+    public void End()
+    {
+        _inbox.Writer.TryComplete();
+        _ended.TrySetResult();
+    }
+
+    internal sealed record Opened(LocalConnection Connection) : RelayActor.IClientEvent;
+
+    internal sealed record Said(LocalConnection Connection, ClientMessage Message, TaskCompletionSource Handled) : RelayActor.IClientEvent;
+
+    internal sealed record Closed(LocalConnection Connection, bool IsGoodbye) : RelayActor.IClientEvent;
+}

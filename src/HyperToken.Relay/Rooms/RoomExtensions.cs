@@ -1,0 +1,38 @@
+using System.Text.Json;
+using HyperToken.Overlay.Clients;
+using HyperToken.Overlay.Relaying;
+
+namespace HyperToken.Relay.Rooms;
+
+/// <summary>Lets actors and services take part in the rooms of pages.</summary>
+public static class RoomExtensions
+{
+    /// <inheritdoc cref="JoinRoomAsync(HyperTokenPeer, string, RoomOptions)"/>
+    public static Task<ServerRoom> JoinRoomAsync(this HyperTokenPeer peer, string room) => JoinRoomAsync(peer, room, new RoomOptions());
+
+    /// <summary>
+    /// Enters a room, or opens it. The task ends when the member has the room's state. A peer without a relay gets one that takes no
+    /// clients, and then keeps a copy of all rooms of the network, like any relay.
+    /// </summary>
+    /// <param name="peer">A peer of the relays' network.</param>
+    /// <param name="room">The name of the room, as pages give it.</param>
+    /// <param name="options">Who the member is, and where its events go.</param>
+    /// <exception cref="ArgumentException">The name or an option is too long.</exception>
+    /// <exception cref="InvalidOperationException">The relay has refused, because the room is full or it has no memory left.</exception>
+    /// <exception cref="PeerUnavailableException">The peer has stopped.</exception>
+    public static async Task<ServerRoom> JoinRoomAsync(this HyperTokenPeer peer, string room, RoomOptions options)
+    {
+        ArgumentNullException.ThrowIfNull(peer);
+        ArgumentException.ThrowIfNullOrWhiteSpace(room);
+        ArgumentNullException.ThrowIfNull(options);
+        var code = (options.IsExact ? RoomCode.OfExact(room) : RoomCode.Of(room)) ?? throw new ArgumentException(
+            $"The code of a room can have {EnvelopeFields.MaxRoomCodeLength} characters. With IsExact it can have more.", nameof(room));
+        var me = JsonSerializer.Serialize(options.Me, options.Json);
+        if (me.Length > MemberMessage.MaxMe || options.User?.Length > RoomMember.MaxUser)
+            throw new ArgumentException($"Me can have {MemberMessage.MaxMe} characters of JSON, and User {RoomMember.MaxUser}.", nameof(options));
+
+        var joined = new ServerRoom(peer, new RoomWish(code) { Me = me, WantsList = options.HasMemberList, KeepState = options.KeepState }, options);
+        await joined.Session.EnterAsync().ConfigureAwait(false);
+        return joined;
+    }
+}

@@ -1,0 +1,127 @@
+using System.Security.Cryptography;
+using System.Text;
+using Akka.Event;
+using Google.Protobuf;
+using HyperToken.Overlay;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Relay.Rooms;
+
+/// <summary>
+/// Stores the state that outlives its room, in a file for each room. A file is replaced as a whole, so a crash leaves the old one or
+/// the new. It holds <see cref="Magic"/>, the SHA-256 of the rest, and a <c>RoomWrites</c> of <c>relay.proto</c>.
+/// </summary>
+internal sealed class RoomFolder(string path, RoomList rooms, ILoggingAdapter log)
+{
+    private const string Extension = ".room";
+
+    private Task<string[]> _saving = Task.FromResult<string[]>([]);
+    private bool _isFailing;
+
+    private static ReadOnlySpan<byte> Magic => "hypertoken-room 1\n"u8;
+
+    /// <summary>Makes the folder if it is missing. Only its owner may read it, because a room's code lets anybody in.</summary>
+    public static void Prepare(string path)
+    {
+        if (OperatingSystem.IsWindows())
+            Directory.CreateDirectory(path);
+        else
+            Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+    }
+
+    /// <summary>Gives the relay the stored rooms. Their time begins anew, because no clock can tell for how long the relay was down.</summary>
+    public void Load(Instant now)
+    {
+        foreach (var file in Directory.EnumerateFiles(path, "*" + Extension))
+        {
+            try
+            {
+                var copy = Read(File.ReadAllBytes(file));
+                copy.LeftMs = copy.KeepMs;
+                rooms.Merge(copy, now);
+            }
+            catch (Exception wrong) when (wrong is IOException or UnauthorizedAccessException or InvalidDataException)
+            {
+                log.Warning("The state in {File} is not used: {Cause}", file, wrong.Message);
+            }
+        }
+
+        rooms.Unsaved = [];
+    }
+
+    /// <summary>Begins to store what has changed, unless the last changes are still being stored.</summary>
+    public void SaveSoon(Instant now)
+    {
+        if (!_saving.IsCompleted)
+            return;
+
+        var unsaved = rooms.Unsaved!;
+        unsaved.UnionWith(_saving.GetAwaiter().GetResult());
+        if (unsaved.Count == 0)
+            return;
+
+        var copies = unsaved.Select(code =>
+            (code, rooms.Find(code) is { IsLasting: true } room ? RoomSync.CopyOf(room, int.MaxValue, now).Single() : null)).ToArray();
+        unsaved.Clear();
+        _saving = Task.Run(() => Save(copies));
+    }
+
+    /// <summary>Stores everything before it returns.</summary>
+    public void SaveNow(Instant now)
+    {
+        _saving.Wait();
+        SaveSoon(now);
+        _saving.Wait();
+    }
+
+    private static RoomWrites Read(ReadOnlySpan<byte> bytes)
+    {
+        if (!bytes.StartsWith(Magic))
+            throw new InvalidDataException("It is no file of a room, or one of a later version.");
+
+        var rest = bytes[Magic.Length..];
+        return rest.Length >= SHA256.HashSizeInBytes && rest.StartsWith(SHA256.HashData(rest[SHA256.HashSizeInBytes..]))
+            ? RoomWrites.Parser.ParseFrom(rest[SHA256.HashSizeInBytes..])
+            : throw new InvalidDataException("It is damaged.");
+    }
+
+    private static void Write(string file, RoomWrites copy)
+    {
+        var bytes = copy.ToByteArray();
+        using (var draft = File.Create(file + ".new"))
+        {
+            draft.Write([.. Magic, .. SHA256.HashData(bytes), .. bytes]);
+            draft.Flush(flushToDisk: true);
+        }
+
+        File.Move(file + ".new", file, overwrite: true);
+    }
+
+    /// <returns>The rooms that have to be tried again.</returns>
+    private string[] Save((string Code, RoomWrites? Copy)[] copies)
+    {
+        var failed = new List<string>();
+        foreach (var (code, copy) in copies)
+        {
+            var file = Path.Combine(path, Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(code)).AsSpan(0, 16)) + Extension);
+            try
+            {
+                if (copy is not null)
+                    Write(file, copy);
+                else if (File.Exists(file))
+                    File.Delete(file);
+            }
+            catch (Exception wrong) when (wrong is IOException or UnauthorizedAccessException)
+            {
+                if (!_isFailing && failed.Count == 0)
+                    log.Warning("The state of rooms cannot be stored in {Folder}; the relay keeps trying: {Cause}", path, wrong.Message);
+
+                failed.Add(code);
+            }
+        }
+
+        _isFailing = failed.Count > 0;
+        return [.. failed];
+    }
+}

@@ -1,0 +1,58 @@
+using System.Security.Claims;
+using Akka.Event;
+using HyperToken.Overlay.Clients;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Relay.Clients;
+using Microsoft.AspNetCore.Http;
+
+namespace HyperToken.Relay.Rooms;
+
+/// <summary>
+/// Asks the application about one client. It runs where that client's messages are read, so a slow answer holds up nobody else, and
+/// the client's messages stay in order.
+/// </summary>
+internal sealed class RoomGuard(RelayMemory memory, HttpContext http, Func<RoomAccessRequest, ValueTask<RoomAccess>> authorize)
+{
+    /// <summary>Pages wait 10 seconds for a room.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(8);
+
+    /// <summary>The id that members see, or empty if the client is anonymous.</summary>
+    public string User { get; } = http.User is { Identity.IsAuthenticated: true } user
+        ? user.FindFirstValue(ClaimTypes.NameIdentifier) ?? user.FindFirstValue("sub") ?? user.Identity.Name ?? ""
+        : "";
+
+    /// <summary>Asks what the client may do outside rooms.</summary>
+    public Task<RoomPermit> AskAboutLobbyAsync() => AskAsync(new RoomAccessRequest(http, code: null));
+
+    /// <summary>Adds the application's answer to a request for a room. Other messages stay as they are.</summary>
+    public async ValueTask<ClientMessage> CheckAsync(ClientMessage message)
+    {
+        var isNew = message.Type == "room:create";
+        var code = isNew ? RoomCode.Create(RelayMemory.DrawSecret()) : message.Type == "room:join" ? message.RoomCode : null;
+        if (code is null)
+            return message;
+
+        var name = MemberMessage.ReadExactName(message) is { } said && RoomCode.OfExact(said) == code ? said : null;
+        return message.With(await AskAsync(new RoomAccessRequest(http, code) { ExactName = name, IsNew = isNew }).ConfigureAwait(false));
+    }
+
+    private async Task<RoomPermit> AskAsync(RoomAccessRequest request)
+    {
+        try
+        {
+            if (User.Length > RoomMember.MaxUser)
+                throw new InvalidOperationException($"The user's id has {User.Length} characters; allowed: {RoomMember.MaxUser}.");
+
+            var access = await authorize(request).AsTask().WaitAsync(Patience).ConfigureAwait(false);
+            var enters = access.MayEnter;
+            return new RoomPermit(request.Code, enters, enters && access.MayPublish, enters && access.MayWrite) { KeepState = access.KeepState };
+        }
+        catch (Exception failure)
+        {
+            var level = http.RequestAborted.IsCancellationRequested ? LogLevel.DebugLevel : LogLevel.WarningLevel;
+            Logging.GetLogger(memory.Peer.Extension.System, typeof(RoomGuard))
+                .Log(level, failure, "A client is refused, because the application has not decided what it may do");
+            return new RoomPermit(request.Code, MayEnter: false, MayPublish: false, MayWrite: false);
+        }
+    }
+}

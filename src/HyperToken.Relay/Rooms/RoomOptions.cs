@@ -1,0 +1,32 @@
+using System.Text.Json;
+using Akka.Actor;
+
+namespace HyperToken.Relay.Rooms;
+
+/// <summary>How server code takes part in a room.</summary>
+public sealed record RoomOptions
+{
+    /// <summary>Whether the name is a page's <c>exactRoom</c>, in which case counts. Otherwise it is a page's <c>room</c>.</summary>
+    public bool IsExact { get; init; }
+
+    /// <summary>Who this member is, as pages get it with <c>joined</c>: at most 16,384 characters of JSON.</summary>
+    public object? Me { get; init; }
+
+    /// <summary>The user that pages see, at most 256 characters. Give it one that no real user has, so that pages can trust it.</summary>
+    public string? User { get; init; }
+
+    /// <summary>Whether this member gets the list of the others. Without it, it knows only their number.</summary>
+    public bool HasMemberList { get; init; } = true;
+
+    /// <summary>For how long the room's state outlives its last member.</summary>
+    public TimeSpan KeepState { get; init; }
+
+    /// <summary>Gets the events, one after the other. If it throws, that is logged, and it gets the next.</summary>
+    public Func<RoomEvent, Task>? Handler { get; init; }
+
+    /// <summary>An actor that is told the events.</summary>
+    public IActorRef? Receiver { get; init; }
+
+    /// <summary>Converts payloads, values and <see cref="Me"/>. By default, the names of properties are in camel case.</summary>
+    public JsonSerializerOptions Json { get; init; } = JsonSerializerOptions.Web;
+}

@@ -1,0 +1,213 @@
+using System.Text.Json;
+using System.Threading.Channels;
+using Akka.Actor;
+using Akka.Event;
+using HyperToken.Overlay.Clients;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Peers;
+using HyperToken.Relay.Clients;
+
+namespace HyperToken.Relay.Rooms;
+
+/// <summary>
+/// Runs the <see cref="RoomClient"/> of a <see cref="ServerRoom"/>: it connects it to the peer's relay, again whenever that is needed,
+/// and hands its events to the application. While the handler is behind, the relay's messages wait. If too many do, the connection
+/// ends, and the next one gets the rest from the relay's history, as a slow page does.
+/// </summary>
+internal sealed class RoomSession : IRoomClientOutput
+{
+    private const int MaxWaitingEvents = 1024;
+
+    private static readonly JsonDocumentOptions Deep = new() { MaxDepth = MemberMessage.MaxValueDepth };
+
+    private readonly Lock _lock = new();
+    private readonly PeerClock _clock = new();
+    private readonly Channel<RoomEvent> _events = Channel.CreateUnbounded<RoomEvent>(new() { SingleReader = true });
+    private readonly TaskCompletionSource _entered = NewSignal();
+    private readonly TaskCompletionSource _ended = NewSignal();
+    private readonly ServerRoom _room;
+    private readonly HyperTokenPeer _peer;
+    private readonly RoomOptions _options;
+    private readonly RoomClient _client;
+    private readonly ILoggingAdapter _log;
+    private LocalConnection? _connection;
+    private Task _lastSaid = Task.CompletedTask;
+    private TaskCompletionSource? _inside;
+    private TaskCompletionSource? _caughtUp;
+    private int _waitingEvents;
+
+    public RoomSession(ServerRoom room, HyperTokenPeer peer, RoomWish wish, RoomOptions options)
+    {
+        (_room, _peer, _options) = (room, peer, options);
+        _client = new RoomClient(wish, this, RelayMemory.DrawSecret);
+        _log = Logging.GetLogger(peer.Extension.System, typeof(ServerRoom));
+    }
+
+    public Task Completion => _ended.Task;
+
+    public static JsonElement Parse(string json) => JsonElement.Parse(json, Deep);
+
+    public static RoomPeer PeerOf(KnownPeer peer) => new(peer.Id, peer.User, Parse(peer.Me));
+
+    public async Task EnterAsync()
+    {
+        _ = RunAsync();
+        _ = HandleEventsAsync();
+        await (await Task.WhenAny(_entered.Task, _ended.Task).ConfigureAwait(false)).ConfigureAwait(false);
+    }
+
+    public T Read<T>(Func<RoomClient, T> read)
+    {
+        lock (_lock)
+            return read(_client);
+    }
+
+    /// <summary>Has the client say something, in the order of the calls. Without a connection, the task waits for the next.</summary>
+    public async Task SayAsync(Action<RoomClient, PeerClock> say)
+    {
+        Task said;
+        lock (_lock)
+        {
+            ObjectDisposedException.ThrowIf(_ended.Task.IsCompletedSuccessfully, _room);
+            if (!_ended.Task.IsCompleted)
+                say(_client, _clock);
+
+            // A handler that waited for the next connection would keep that from coming.
+            said = _client.IsInside || _caughtUp is not null ? _lastSaid : (_inside ??= NewSignal()).Task;
+        }
+
+        await Task.WhenAny(said, _ended.Task).ConfigureAwait(false);
+        if (_ended.Task.IsFaulted)
+            await _ended.Task.ConfigureAwait(false);
+    }
+
+    public void Leave() => End(failure: null);
+
+    void IRoomClientOutput.Send(ReadOnlyMemory<byte> message) => _lastSaid = _connection!.SayAsync(message);
+
+    void IRoomClientOutput.Entered()
+    {
+        _entered.TrySetResult();
+        Release(ref _inside);
+    }
+
+    void IRoomClientOutput.Refused(string reason) => End(new InvalidOperationException($"The relay refuses the room: {reason}."));
+
+    void IRoomClientOutput.Failed(string reason)
+    {
+        _log.Warning("The relay has refused what server code said in a room: {Reason}", reason);
+        Tell(() => new RoomEvent.Failed(_room, reason));
+    }
+
+    void IRoomClientOutput.Heard(string from, string? user, string type, JsonElement payload, bool isBroadcast) =>
+        Tell(() => new RoomEvent.Message(_room, from, user, type, payload.Clone(), isBroadcast));
+
+    void IRoomClientOutput.Missed(string from, ulong count) =>
+        Tell(() => new RoomEvent.Missed(_room, from, long.CreateSaturating(count)));
+
+    void IRoomClientOutput.PeerChanged(KnownPeer? before, KnownPeer? now) => Tell(() =>
+        now is null ? new RoomEvent.Left(_room, PeerOf(before!))
+        : before is null ? new RoomEvent.Joined(_room, PeerOf(now))
+        : new RoomEvent.Changed(_room, PeerOf(now)));
+
+    void IRoomClientOutput.StateChanged(string key, string value, string? from, string? user) =>
+        Tell(() => new RoomEvent.StateChanged(_room, key, value.Length == 0 ? null : Parse(value), from, user));
+
+    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private static void Release(ref TaskCompletionSource? signal)
+    {
+        signal?.SetResult();
+        signal = null;
+    }
+
+    private void Tell(Func<RoomEvent> create)
+    {
+        if ((_options.Handler is not null || _options.Receiver is not null) && _events.Writer.TryWrite(create()))
+            _waitingEvents++;
+    }
+
+    private async Task RunAsync()
+    {
+        try
+        {
+            while (Connect(await ClientRelay.FindOrStartAsync(_peer).ConfigureAwait(false)) is { } connection)
+            {
+                await foreach (var message in connection.ReadAllAsync().ConfigureAwait(false))
+                    await Receive(message).ConfigureAwait(false);
+
+                lock (_lock)
+                    _client.Disconnect();
+
+                connection.Close(isGoodbye: false);
+            }
+        }
+        catch (Exception failure)
+        {
+            End(failure);
+        }
+    }
+
+    private LocalConnection? Connect(ClientRelay relay)
+    {
+        lock (_lock)
+            return _ended.Task.IsCompleted ? null : _connection = new LocalConnection(relay, _options.User ?? "");
+    }
+
+    /// <returns>Ends when the handler has room for more.</returns>
+    private Task Receive(ReadOnlyMemory<byte> message)
+    {
+        lock (_lock)
+        {
+            if (_ended.Task.IsCompleted)
+                return Task.CompletedTask;
+
+            _client.Receive(message, _clock.Now);
+            if (_waitingEvents < MaxWaitingEvents)
+                return Task.CompletedTask;
+
+            Release(ref _inside);
+            return (_caughtUp = NewSignal()).Task;
+        }
+    }
+
+    private async Task HandleEventsAsync()
+    {
+        await foreach (var happened in _events.Reader.ReadAllAsync().ConfigureAwait(false))
+        {
+            if (_ended.Task.IsCompleted)
+                return;
+
+            try
+            {
+                _options.Receiver?.Tell(happened, ActorRefs.NoSender);
+                await (_options.Handler?.Invoke(happened) ?? Task.CompletedTask).ConfigureAwait(false);
+            }
+            catch (Exception failure)
+            {
+                _log.Error(failure, "The handler of a room has failed at an event {Event}", happened.GetType().Name);
+            }
+
+            lock (_lock)
+            {
+                if (--_waitingEvents <= MaxWaitingEvents / 2)
+                    Release(ref _caughtUp);
+            }
+        }
+    }
+
+    private void End(Exception? failure)
+    {
+        lock (_lock)
+        {
+            if (!(failure is null ? _ended.TrySetResult() : _ended.TrySetException(failure)))
+                return;
+            if (_ended.Task.Exception is not null && _entered.Task.IsCompleted && failure is not PeerUnavailableException)
+                _log.Error(failure, "Server code has lost its room");
+
+            _connection?.Close(isGoodbye: true);
+            _events.Writer.Complete();
+            Release(ref _caughtUp);
+        }
+    }
+}

@@ -1,0 +1,107 @@
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using HyperToken.Overlay.Relaying;
+
+namespace HyperToken.Relay.Rooms;
+
+/// <summary>
+/// A room as server code has it: a member like a page, which hears the room, broadcasts, and reads and writes its state. It may do
+/// everything, and never is the host. Instances are thread-safe. Get one from <see cref="RoomExtensions.JoinRoomAsync(HyperTokenPeer, string)"/>.
+/// </summary>
+public sealed partial class ServerRoom : IAsyncDisposable
+{
+    private const int MaxPayloadBytes = 5 << 20;
+
+    private readonly RoomSession _session;
+    private readonly JsonSerializerOptions _json;
+
+    internal ServerRoom(HyperTokenPeer peer, RoomWish wish, RoomOptions options)
+    {
+        (Code, _json) = (wish.Code, options.Json);
+        _session = new RoomSession(this, peer, wish, options);
+    }
+
+    /// <summary>The code of the room, as pages have it in <c>room</c>.</summary>
+    public string Code { get; }
+
+    /// <summary>The id by which pages know this member.</summary>
+    public string Id => _session.Read(client => client.Id);
+
+    /// <summary>The number of clients in the room, this one included.</summary>
+    public int MemberCount => _session.Read(client => client.View.Size);
+
+    /// <summary>A copy of the list of the others.</summary>
+    public IReadOnlyList<RoomPeer> Peers => _session.Read(client => client.View.Peers.Values.Select(RoomSession.PeerOf).ToArray());
+
+    /// <summary>A copy of the whole state.</summary>
+    public IReadOnlyDictionary<string, JsonElement> State => _session.Read(client => client.View.State.Entries
+        .Where(entry => entry.Value.Length > 0).ToDictionary(entry => entry.Key, entry => RoomSession.Parse(entry.Value)));
+
+    /// <summary>Ends when this member has left. It fails if the peer has stopped, or the relay has not let the member back in.</summary>
+    public Task Completion => _session.Completion;
+
+    internal RoomSession Session => _session;
+
+    /// <summary>Returns the value of a key of the state, or the default if it has none.</summary>
+    /// <exception cref="JsonException">The value is no <typeparamref name="T"/>. Pages can write anything.</exception>
+    public T? Get<T>(string key)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        return _session.Read(client => client.View.State.Find(key)?.Value) is { Length: > 0 } json
+            ? JsonSerializer.Deserialize<T>(json, _json)
+            : default;
+    }
+
+    /// <summary>Changes a key of the state. The last writer wins. The task ends when the relay has the change.</summary>
+    /// <exception cref="ArgumentException">The state would have more than 262,144 characters of JSON.</exception>
+    public Task SetAsync<T>(string key, T value) => WriteAsync(key, JsonSerializer.Serialize(value, _json));
+
+    /// <summary>Deletes a key of the state.</summary>
+    public Task DeleteAsync(string key) => WriteAsync(key, "");
+
+    /// <summary>Tells all others in the room, once and in order. The task ends when the relay has the message, and room for more.</summary>
+    /// <exception cref="ArgumentException">The type has a meaning for relays, or the payload has more than 5 MiB.</exception>
+    public Task BroadcastAsync<T>(string type, T payload)
+    {
+        ArgumentNullException.ThrowIfNull(type);
+        if (Reserved().IsMatch(type))
+            throw new ArgumentException($"'{type}' has a meaning for relays.", nameof(type));
+
+        var json = Serialize(payload);
+        return _session.SayAsync((client, clock) => client.Broadcast(type, json, clock.Now));
+    }
+
+    /// <summary>Tells one client. Nothing says whether it has arrived, and it is lost if that client's relay dies meanwhile.</summary>
+    /// <exception cref="ArgumentException">The payload has more than 5 MiB.</exception>
+    public Task SendAsync<T>(string id, string type, T payload)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(id);
+        ArgumentNullException.ThrowIfNull(type);
+        var json = Serialize(payload);
+        return _session.SayAsync((client, _) => client.SendTo(id, type, json));
+    }
+
+    /// <summary>Leaves the room. An event that is being handled may still end afterwards.</summary>
+    public ValueTask DisposeAsync()
+    {
+        _session.Leave();
+        return ValueTask.CompletedTask;
+    }
+
+    [GeneratedRegex("^(welcome$|p2p$|(peer|room|relay|hypertoken):)")]
+    private static partial Regex Reserved();
+
+    private byte[] Serialize<T>(T payload) => JsonSerializer.SerializeToUtf8Bytes(payload, _json) is { Length: <= MaxPayloadBytes } json
+        ? json
+        : throw new ArgumentException($"A payload can have {MaxPayloadBytes} bytes of JSON.", nameof(payload));
+
+    private Task WriteAsync(string key, string value)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        return _session.SayAsync((client, clock) =>
+        {
+            if (!client.TryWrite(key, value, clock.Now.ToDate(clock.Origin)))
+                throw new ArgumentException($"The state of a room can have {RoomState.MaxCharacters} characters of JSON.", nameof(value));
+        });
+    }
+}
