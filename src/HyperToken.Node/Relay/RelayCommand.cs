@@ -4,11 +4,13 @@ using System.Globalization;
 using Akka.Configuration;
 using HyperToken.Configuration;
 using HyperToken.Node.CommandLine;
+using HyperToken.Node.Configuration;
 using HyperToken.Node.Peer;
 using HyperToken.Node.Up;
 using HyperToken.Relay;
 using HyperToken.Relay.Clients;
 using HyperToken.Relay.Overlay;
+using HyperToken.Relay.Rooms;
 
 namespace HyperToken.Node.Relay;
 
@@ -45,6 +47,14 @@ internal sealed class RelayCommand
         HelpName = "FILE",
     };
 
+    private readonly Option<string?> _roomFolder = new("--room-folder")
+    {
+        Description = "Folder in which the state of rooms survives a restart, if pages have asked to keep it",
+        HelpName = "FOLDER",
+    };
+
+    private readonly JwtOptions _jwt = new();
+
     private RelayCommand()
     {
     }
@@ -64,7 +74,8 @@ internal sealed class RelayCommand
             if (result.GetValue(relay._certificateKey) is not null && result.GetValue(relay._certificate) is null)
                 result.AddError("--certificate-key makes no sense without --certificate FILE");
         });
-        relay._network.AddTo(command, relay._rateLimit, relay._certificate, relay._certificateKey, relay._clientToken, relay._turnSecret);
+        Option[] own = [relay._rateLimit, relay._certificate, relay._certificateKey, relay._clientToken, relay._turnSecret, relay._roomFolder];
+        relay._network.AddTo(command, [.. own, .. relay._jwt.All]);
         command.SetAction(relay.RunAsync);
         command.Options.Add(new HelpOption { Action = new VerbHelp(RelayHelp.Text) });
         return command;
@@ -74,10 +85,26 @@ internal sealed class RelayCommand
     {
         var peer = _network.Read(parsed, () => Compose(parsed));
         var certificate = parsed.GetValue(_certificate) is { } path ? new ServerCertificate(path, parsed.GetValue(_certificateKey)) : null;
-        var settings = new RelayRunSettings(peer, ClientSettings.Create(peer.Config), certificate);
+        var jwt = _jwt.Read(parsed);
+        var clients = ClientSettings.Create(peer.Config);
+        var settings = new RelayRunSettings(peer, jwt?.ApplyTo(clients) ?? clients, certificate) { Jwt = jwt };
+        PrepareFolder(clients.RoomFolder);
         using var signals = StopSignals.OrClosedOutput(cancellation);
         using var output = _network.OpenOutput(parsed);
         return await new RelayRun(settings, output).RunAsync(signals.Token);
+    }
+
+    private static void PrepareFolder(string? folder)
+    {
+        try
+        {
+            if (folder is not null)
+                RoomFolder.Prepare(folder);
+        }
+        catch (Exception wrong) when (wrong is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            throw new UsageException($"--room-folder {folder} cannot be used: {wrong.Message} Name a folder that the relay may write to.");
+        }
     }
 
     /// <summary>Reads the configuration, and refuses wrong settings before anything runs with them.</summary>
@@ -87,7 +114,8 @@ internal sealed class RelayCommand
             .WithFallback(Defaults);
         var ofClients = RateLimit(parsed.GetValue(_rateLimit), others)
             + SecretFile.ToSetting("hypertoken.relay.client-token", _clientToken.Name, parsed.GetValue(_clientToken), SettingsReader.MaxSecrets)
-            + SecretFile.ToSetting("hypertoken.relay.ice.turn-secret", _turnSecret.Name, parsed.GetValue(_turnSecret), most: 1);
+            + SecretFile.ToSetting("hypertoken.relay.ice.turn-secret", _turnSecret.Name, parsed.GetValue(_turnSecret), most: 1)
+            + (parsed.GetValue(_roomFolder) is { } folder ? $"hypertoken.relay.room.folder = {HoconVariables.Quote(folder)}\n" : "");
         var config = ConfigurationFactory.ParseString(ofClients).WithFallback(others);
         HyperTokenSettings.Create(config);
         OverlayListenerSettings.Create(config);

@@ -70,13 +70,13 @@ internal sealed class RelayRun
     }
 
     /// <summary>A file that was read while it was being written must not open the relay.</summary>
-    private static void Reload(RelayServer server, ClientRelay relay, Config config)
+    private void Reload(RelayServer server, ClientRelay relay, Config config)
     {
         var (running, read) = (relay.Memory.Settings, ClientSettings.Create(config));
         if ((running.ClientToken is not null && read.ClientToken is null) || (running.AllowedOrigins.Count > 0 && read.AllowedOrigins.Count == 0))
             throw new UsageException("the relay would no longer check tokens or origins. If you want that, restart it.");
 
-        server.Reload(read, OverlayListenerSettings.Create(config));
+        server.Reload(_settings.Jwt?.ApplyTo(read) ?? read, OverlayListenerSettings.Create(config));
     }
 
     private async Task WorkAsync(ActorSystem system, HyperTokenPeer peer, ClientRelay relay, CancellationToken stop)

@@ -18,7 +18,7 @@ internal sealed class ModuleRequests(RelaySettings settings, RelayCounters count
     /// <summary>Adds to a client's welcome what only the module needs.</summary>
     public ServerMessage Complete(ServerMessage welcome, RelayClient client, Instant now)
     {
-        if (!client.HasModule)
+        if (!client.HasModule && client.Key is null)
             return welcome;
 
         var writer = new JsonWriter(1024);
@@ -30,6 +30,9 @@ internal sealed class ModuleRequests(RelaySettings settings, RelayCounters count
         }
 
         writer.Field(",\"key\":"u8, client.Key ?? "");
+        if (client.Traits.Lobby is not null)
+            writer.Raw(",\"isChecked\":true"u8);
+
         writer.Raw(",\"rateLimit\":"u8);
         if (Settings.RateLimit is var (maxMessages, window))
         {

@@ -17,8 +17,14 @@ export interface Options<Me = any> {
     /** Who this client is, such as `{ name, color }`: at most 16,384 characters of JSON. The others get it with `joined`. */
     me?: Me;
 
-    /** The relay's token, if it requires one. */
-    token?: string;
+    /** False spares the client the list of the others, in rooms of thousands: `peers` is empty, and `memberCount` is all that it learns. */
+    memberList?: boolean;
+
+    /** For how many milliseconds the relays keep the room's state after the last member has left. By default they allow a day. */
+    keepState?: number;
+
+    /** The relay's token, if it requires one. A function is called before each connection, so that it can bring a new token. */
+    token?: string | (() => string | Promise<string>);
 
     /** The addresses of further relays of the same network. The client learns others by itself. */
     relays?: string[];
@@ -39,11 +45,17 @@ export interface Peer<Me = any> {
     /** What the peer says about itself, or null. */
     me: Me | null;
     isHost: boolean;
+
+    /** Its user, if the relay checks who may do what, and it is not anonymous. */
+    user?: string;
 }
 
 export interface Message<Type extends string = string, Payload = any> {
     /** The id of the sender. */
     from: string;
+
+    /** The sender's user, as in `peers`. */
+    user?: string;
     type: Type;
     payload: Payload;
 
@@ -54,6 +66,9 @@ export interface Message<Type extends string = string, Payload = any> {
 export interface Request<Type extends string = string, Payload = any> {
     /** The id of the sender. */
     from: string;
+
+    /** The sender's user, as in `peers`. */
+    user?: string;
     type: Type;
     payload: Payload;
 
@@ -101,16 +116,19 @@ export interface Events<Messages = AnyMessages, Me = any> {
     progress: { from: string; type: string; received: number; size: number };
 
     /** A peer is in this client's room. A client that the others have seen leave gets `left` and `joined` for each of them, too. */
-    joined: { id: string; me: Me | null };
+    joined: { id: string; me: Me | null; user?: string };
 
     /** A peer has another `me`. */
-    changed: { id: string; me: Me | null };
+    changed: { id: string; me: Me | null; user?: string };
+
+    /** The room has another number of members. */
+    memberCount: { count: number };
 
     /** This client has become the host, or is the host no longer. */
     host: { isHost: boolean };
 
     /** A key of `state` has changed, by this client or another. The value of a deleted key is undefined. */
-    state: { key: string; value: any; from: string | null };
+    state: { key: string; value: any; from: string | null; user?: string };
 
     /** A peer is no longer in this client's room. */
     left: { id: string };
@@ -155,6 +173,12 @@ export class HyperToken<Messages = AnyMessages, Me = any, State = Record<string,
     /** The others in this client's room by their ids. If it is in none, those that are in none either. */
     readonly peers: Map<string, Peer<Me>>;
 
+    /** The number of clients in the room, this one included. In a room of thousands it may be a few seconds old. */
+    readonly memberCount: number;
+
+    /** Who the relay takes this client for, and what it allows it in its room. */
+    readonly access: { readonly user: string | null; readonly mayPublish: boolean; readonly mayWrite: boolean };
+
     /** Who this client is. Assign a new value to change it; the others get `changed`. */
     me: Me | null;
 
@@ -163,7 +187,7 @@ export class HyperToken<Messages = AnyMessages, Me = any, State = Record<string,
 
     /**
      * An object that the members of the room share, with at most 262,144 characters of JSON. Assign or delete its keys; for each key the last
-     * writer wins. The values are frozen, so assign a changed copy. It lasts for as long as anybody is in the room.
+     * writer wins. The values are frozen, so assign a changed copy. It lasts while anybody is in the room, and for `keepState`.
      */
     readonly state: Partial<State>;
 

@@ -3,6 +3,7 @@
 //
 // A Client has a Peer for each of the others. A Link carries what is for one peer, over a data Channel or through relays.
 // Speech numbers the broadcasts, and the Hearing of each receiver orders them. The Outbox waits for the RelayConnection.
+// The KeptRoom follows what relays say of the room. For *members* on its list, that replaces what peers tell each other.
 //
 // To *greet* a peer is to open the link, and to say which broadcasts are for it. Both are then *friends*, and recognize each other
 // at other relays. Messages are *held* until it is clear whether their sender is a friend. A friend that has left but may come back
@@ -37,11 +38,19 @@ export class HyperToken extends EventTarget {
 
   get state() { return this.#client.state.values; }
 
-  // Programs for the first version may keep values of their own under these names.
+  get memberCount() { return this.#client.peers.count; }
+
+  get access() { return this.#client.kept.access; }
+
+  // Programs for earlier versions may keep values of their own under these names.
 
   set isHost(value) { this.#shadow("isHost", value); }
 
   set state(value) { this.#shadow("state", value); }
+
+  set memberCount(value) { this.#shadow("memberCount", value); }
+
+  set access(value) { this.#shadow("access", value); }
 
   broadcast(type, payload, options) { return this.#client.report(this.#client.broadcast(type, payload, options)); }
 

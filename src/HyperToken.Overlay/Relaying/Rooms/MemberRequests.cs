@@ -119,7 +119,6 @@ internal sealed class MemberRequests(
         answer.Raw(request.Answer.In(MessageFormat.Json).Span[..^1]);
         answer.Field(",\"member\":{\"rank\":"u8, client.Member!.Rank);
         answer.Field(",\"user\":"u8, client.Member.User);
-        answer.Field(",\"isChecked\":"u8, request.Permit is not null);
         answer.Field(",\"mayPublish\":"u8, client.Member.MayPublish);
         answer.Field(",\"mayWrite\":"u8, request.Permit?.MayWrite != false);
         answer.Field(",\"hasLeft\":"u8, hasLeft);

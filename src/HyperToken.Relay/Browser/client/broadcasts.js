@@ -1,5 +1,5 @@
-import { payloadOf } from "./payloads.js";
-import { MAX_EARLY } from "./shared.js";
+import { payloadOf, withUser } from "./payloads.js";
+import { MAX_EARLY, PATIENCE } from "./shared.js";
 
 /** In characters of JSON. */
 const MAX_KEPT = 2 << 20;
@@ -12,6 +12,10 @@ export class Speech {
   #kept = [];
   #size = 0;
 
+  /** The kept broadcasts that a relay has got, and the last of all. Those that went only over direct connections are not among them. */
+  #posts = [];
+  #lastPosted = 0;
+
   /** Each room has another stream, so nobody can ask for what was said elsewhere. */
   constructor(stream) { this.stream = stream; }
 
@@ -19,10 +23,33 @@ export class Speech {
     const item = `${text.slice(0, -1)},"broadcast":[${this.stream},${++this.last}]}`;
     this.#kept.push(item);
     this.#size += item.length;
-    if (this.#size > MAX_KEPT)
+    if (this.#size > MAX_KEPT) {
       this.#size -= this.#kept.splice(0, Math.ceil(this.#kept.length / 2)).join("").length;
+      this.#posts = this.#posts.filter(({ number }) => number > this.last - this.#kept.length);
+    }
 
     return item;
+  }
+
+  /** Notes broadcasts that go to the relay in one message, and returns the numbers by which relays order that. */
+  post(entries) {
+    const first = this.#lastPosted;
+    for (const { text, number } of entries) {
+      if (number > this.last - this.#kept.length)
+        this.#posts.push({ text, number, previous: this.#lastPosted, at: Date.now() });
+
+      this.#lastPosted = number;
+    }
+
+    return [this.stream, first, this.#lastPosted];
+  }
+
+  /** Returns what a new relay lacks. One that has never heard of this client cannot tell, and gets what was in doubt at the loss. */
+  takeUnheard(heard, lostAt) {
+    const first = this.#posts.findIndex(({ number, at }) => heard === undefined ? at > lostAt - PATIENCE : number > heard);
+    const unheard = first < 0 ? [] : this.#posts.splice(first);
+    this.#lastPosted = unheard[0]?.previous ?? this.#lastPosted;
+    return unheard;
   }
 
   repeat(number) {
@@ -32,20 +59,68 @@ export class Speech {
   }
 }
 
-/** Puts the broadcasts of one peer in order, and asks for those that are missing. */
+/** A member as the sender of messages. It needs no Peer, and outlasts one. */
+export class Author {
+  user;
+  address;
+  client = 0;
+  peer = null;
+  hearing = new Hearing(this);
+
+  #owner;
+  #newest = 0;
+
+  constructor(owner, id) {
+    this.#owner = owner;
+    this.id = id;
+  }
+
+  /** Whether it can be asked for what is missing. Otherwise the relay has given all that there is. */
+  get canRepeat() { return this.peer?.isHere && this.peer.link && !this.#owner.isChecked; }
+
+  /** Both ways of a broadcast have to lead through one Hearing. */
+  attach(peer) {
+    if (this.peer !== peer && peer.hearing.hasBegun)
+      this.hearing = peer.hearing;
+
+    this.peer = peer;
+    peer.hearing = this.hearing;
+    this.hearing.speaker = this;
+  }
+
+  hearUnnumbered(message) {
+    const isBroadcast = !message.targetPeerId;
+    const item = isBroadcast ? message : message.payload;
+    if (item.newest <= this.#newest || /^(hypertoken:|webrtc-)/.test(item.type))
+      return;
+
+    this.#newest = item.newest ?? this.#newest;
+    this.tell("message", { type: item.type, payload: payloadOf(item), isBroadcast });
+  }
+
+  tell(type, detail) { this.#owner.emit(type, withUser({ ...detail, from: this.id }, this.user)); }
+
+  push(item) { this.peer?.push(item); }
+}
+
+/** Puts the broadcasts of one client in order, and asks for those that are missing. */
 export class Hearing {
   /** The peer's room; undefined until it has said so. */
   room;
 
-  #peer;
   #stream = 0;
   #next = 0;
   #early = new Map();
   #gapAt = 0;
   #asked = 0;
-  #isNew;
 
-  constructor(peer) { this.#peer = peer; }
+  /** Until the first broadcast in turn: the last one from before the start that has come. */
+  #before = Infinity;
+
+  /** The speaker is a Peer or an Author. */
+  constructor(speaker) { this.speaker = speaker; }
+
+  get hasBegun() { return this.#stream > 0; }
 
   start([stream, first, last], room) {
     this.#follow(stream, first);
@@ -63,19 +138,30 @@ export class Hearing {
 
   take(item) {
     const [stream, number] = item.broadcast;
+    if (!Number.isSafeInteger(number))
+      throw new TypeError("A broadcast has no number.");
+
     this.#follow(stream, number);
     if (stream < this.#stream)
       return;
 
     // The peer may have said this to the room before it knew of this client.
     if (number < this.#next)
-      return this.#isNew && this.#tell(item);
+      return number > this.#before && (this.#before = number) && this.#tell(item);
 
-    this.#isNew = false;
+    this.#before = Infinity;
     this.#early.set(number, item);
     this.#deliver();
-    if (this.#early.size > MAX_EARLY)
+    while (this.#early.size > (this.speaker.canRepeat ? MAX_EARLY : 0))
       this.#skipTo(Math.min(...this.#early.keys()));
+  }
+
+  /** The relay no longer has the broadcasts up to this one. */
+  lose([stream, last]) {
+    this.#follow(stream, last);
+    this.#before = Infinity;
+    if (stream === this.#stream && this.#next <= last)
+      this.speaker.canRepeat ? this.#ask() : this.#skipTo(last + 1);
   }
 
   tick(now) {
@@ -85,7 +171,7 @@ export class Hearing {
 
   #ask() {
     this.#asked = this.#next;
-    this.#peer.push(JSON.stringify({ want: [this.#stream, this.#next] }));
+    this.speaker.push(JSON.stringify({ want: [this.#stream, this.#next] }));
   }
 
   #follow(stream, first) {
@@ -94,7 +180,7 @@ export class Hearing {
 
     this.#stream = stream;
     this.#next = first;
-    this.#isNew = true;
+    this.#before = 0;
     this.#early.clear();
   }
 
@@ -107,10 +193,10 @@ export class Hearing {
     }
 
     if (count > 0)
-      this.#peer.tell("missed", { count });
+      this.speaker.tell("missed", { count });
   }
 
-  #tell(item) { this.#peer.tell("message", { type: item.type, payload: payloadOf(item), isBroadcast: true }); }
+  #tell(item) { this.speaker.tell("message", { type: item.type, payload: payloadOf(item), isBroadcast: true }); }
 
   #deliver() {
     for (let item; (item = this.#early.get(this.#next)); this.#next++) {

@@ -1,12 +1,13 @@
 import { Speech } from "./broadcasts.js";
 import { sendFile } from "./file-sender.js";
+import { KeptRoom } from "./kept-room.js";
 import { Outbox } from "./outbox.js";
 import { isBinary, payloadOf, textFor, writeMessage } from "./payloads.js";
 import { PeerList } from "./peer-list.js";
 import { Presence } from "./presence.js";
 import { RelayConnection } from "./relay-connection.js";
 import { Rooms } from "./rooms.js";
-import { PATIENCE, RELAY_FRAME, toPeer } from "./shared.js";
+import { PATIENCE, RELAY_FRAME, SMALL_GROUP, toPeer } from "./shared.js";
 import { SharedState } from "./state.js";
 
 /** Types with a meaning for relays. */
@@ -35,6 +36,7 @@ export class Client {
   closing = new AbortController();
 
   #relay;
+  #wantsDirect;
   #emit;
   #heldEvents = null;
   #eager = new Set();
@@ -51,7 +53,8 @@ export class Client {
 
     const { me = null, relays = [], direct = true } = options;
     this.#emit = emit;
-    this.canBeDirect = direct && "RTCPeerConnection" in globalThis;
+    this.#wantsDirect = direct && "RTCPeerConnection" in globalThis;
+    this.kept = new KeptRoom(this, options);
     this.presence.me = me;
     this.rooms = new Rooms(this, options);
     this.ready = this.rooms.ready;
@@ -66,6 +69,11 @@ export class Client {
       on(type, () => this.#relay.checkNow());
   }
 
+  /** Whether the relay checks who may do what. Nothing may go round it then. */
+  get isChecked() { return this.welcome.isChecked === true; }
+
+  get canBeDirect() { return this.#wantsDirect && !this.isChecked; }
+
   /** What was said before goes first, then the goodbyes. */
   close() {
     if (this.closing.signal.aborted)
@@ -77,6 +85,7 @@ export class Client {
     this.#sayGoodbye({});
     this.peers.end(error);
     this.room = null;
+    this.kept.leave();
     this.presence.end();
     this.rooms.end(error);
     this.outbox.clear(error);
@@ -126,15 +135,18 @@ export class Client {
       await this.rooms.waitForChange();
 
     this.closing.signal.throwIfAborted();
-    const { audience } = this.peers;
+    if (!this.kept.access.mayPublish)
+      throw new Error("This client may not broadcast here.");
     if (!written)
-      return sendFile(this, audience.filter(peer => peer.version), type, payload, { ...options, isBroadcast: true });
+      return sendFile(this, this.#receiversOfFiles(), type, payload, { ...options, isBroadcast: true });
 
+    const { speech, peers: { audience } } = this;
     const text = textFor(audience, written, message);
-    const item = options?.newestOnly ? null : this.speech.add(text);
+    const item = options?.newestOnly ? null : speech.add(text);
     const direct = audience.filter(peer => item ? peer.tellDirectly(item) : peer.channel?.sendNewest(text)).map(peer => peer.address);
-    if (!this.room || direct.length === 0 || direct.length < audience.length)
-      await this.post(item ?? text, { direct: JSON.stringify(direct), isNumbered: item !== null, replaces: !item && `${this.speech.stream} ${type}` });
+    const order = item ? { speech, number: speech.last } : { replaces: `${speech.stream} ${type}` };
+    if (!this.room || direct.length === 0 || direct.length < Math.max(audience.length, this.kept.size - 1))
+      await this.post(item ?? text, { direct: JSON.stringify(direct), ...order });
   }
 
   /** The news that a peer has left does not overtake its messages. */
@@ -197,13 +209,13 @@ export class Client {
     this.welcome = welcome;
     this.address = welcome.peerId;
 
-    // Friends will recognize this client at its new address.
-    if (this.peers.friends.length === 0)
-      this.id = this.address;
+    // Friends will recognize this client at its new address, and so will a relay that keeps its room.
+    if (this.peers.friends.length === 0 && !(this.kept.isActive && welcome.key))
+      [this.id, this.kept.key] = [this.address, welcome.key];
     if (hasMoved && silence > ABSENCE)
       this.presence.resign();
 
-    this.rooms.opened();
+    this.rooms.opened(Date.now() - silence);
     this.peers.reconnect(hasMoved);
     this.emit("open", { id: this.id, address: this.address });
     this.flushSoon();
@@ -219,7 +231,7 @@ export class Client {
     else if (fromPeerId)
       this.guard(fromPeerId, () => this.peers.heard(message));
     else if (/^(peer|room):/.test(type))
-      this.rooms.received(message);
+      this.kept.received(message) || this.rooms.received(message);
     else if (type === "relay:ice")
       this.welcome.iceServers = message.iceServers;
     else if (message.cmd === "error")
@@ -243,7 +255,17 @@ export class Client {
     if (!id || typeof id !== "string")
       throw new TypeError("The id of the peer is missing.");
 
-    return this.peers.find(id);
+    return this.kept.peerOf(id) ?? this.peers.find(id);
+  }
+
+  /** Each receiver confirms its parts of a file, so all have to be known. */
+  #receiversOfFiles() {
+    const { isActive, list } = this.kept;
+    if (isActive && !list.isWanted)
+      throw new Error("A client without the member list cannot broadcast files.");
+
+    list.all.forEach(({ id }) => this.kept.peerOf(id));
+    return this.peers.audience.filter(peer => peer.version);
   }
 
   #sayGoodbye(bye) {
@@ -252,7 +274,9 @@ export class Client {
     for (let next; this.#relay.isOpen && (next = this.next());)
       texts.push(...next);
 
-    this.peers.all.filter(peer => peer.link && !peer.dormantSince).forEach(peer => texts.push(...peer.leave(bye)));
+    // In a large room, the relay's word is enough for members that have everything.
+    const needsBye = peer => peer.link && !peer.dormantSince && !(peer.isMember && peer.link.isIdle && this.kept.size > SMALL_GROUP + 1);
+    this.peers.all.filter(needsBye).forEach(peer => texts.push(...peer.leave(bye)));
     this.#relay.close(texts);
     this.peers.all.forEach(peer => peer.channel?.close({ isSilent: true }));
   }
@@ -263,12 +287,18 @@ export class Client {
   }
 
   #nextFrame() {
+    // Members know the new address only when the client is in the room again.
+    if (this.kept.isActive && this.rooms.isOutside)
+      return undefined;
+
     for (const peer of this.#eager) {
       this.#eager.delete(peer);
       const frame = peer.next(RELAY_FRAME);
       if (frame) {
         this.#eager.add(peer);
-        return [toPeer(peer.address, frame)];
+
+        // Without the member list, only the relay knows where a member is now.
+        return [toPeer(peer.isMember && !this.kept.list.isWanted ? peer.id : peer.address, frame)];
       }
     }
   }
@@ -279,8 +309,8 @@ export class Client {
       return undefined;
 
     // Clients of other kinds need each broadcast on its own. Outside rooms, they may be anywhere.
-    const entry = this.outbox.next(this.room && this.peers.audience.every(peer => peer.version));
-    return entry?.request ? this.rooms.ask(entry.request) : entry && [entry.text];
+    const entry = this.outbox.next(this.room && this.peers.audience.every(peer => peer.version), this.kept.isActive);
+    return entry?.request ? this.rooms.ask(entry.request) : entry && [entry.write?.() ?? entry.text];
   }
 
   /** Browsers call this once a minute in a hidden page, so everything compares times. */
@@ -288,6 +318,7 @@ export class Client {
     const now = Date.now();
     this.peers.tick(now);
     this.rooms.tick(now);
+    this.kept.list.tick(now);
     this.state.fetch();
     this.presence.update();
     this.#relay.check();

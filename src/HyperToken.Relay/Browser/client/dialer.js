@@ -14,7 +14,9 @@ const ATTEMPT_LIMIT = 20_000;
  */
 export class Dialer {
   #client;
+  #findToken;
   #token;
+  #round = 0;
   #Socket;
   #onWelcome;
   #relays = [];
@@ -26,7 +28,7 @@ export class Dialer {
 
   constructor(addresses, { token = undefined, WebSocket = globalThis.WebSocket }, client, onWelcome) {
     this.#client = client;
-    this.#token = token;
+    [this.#findToken, this.#token] = typeof token === "function" ? [token] : [null, token];
     this.#Socket = WebSocket;
     this.#onWelcome = onWelcome;
     addresses.forEach(address => this.#add(address, true));
@@ -54,6 +56,7 @@ export class Dialer {
   forgive() { this.#pause = FIRST_PAUSE; }
 
   stop() {
+    this.#round++;
     clearTimeout(this.#timer);
     this.#relays.forEach(relay => this.#end(relay)?.close(1000));
   }
@@ -70,8 +73,6 @@ export class Dialer {
       return;
 
     url.searchParams.set("hypertoken-session", randomText());
-    if (this.#token)
-      url.searchParams.set("token", this.#token);
 
     // The relays that were named last are the most likely to run still.
     const given = this.#relays.filter(relay => relay.isGiven).length;
@@ -79,7 +80,16 @@ export class Dialer {
     this.#relays.splice(given + MAX_RELAYS).forEach(relay => this.#end(relay)?.close(1000));
   }
 
-  #beginRound() {
+  /** Tokens expire, so a page may give a function that returns a new one. */
+  async #beginRound() {
+    const round = ++this.#round;
+    if (this.#findToken) {
+      this.#after(ATTEMPT_LIMIT, () => this.#beginRound());
+      this.#token = await Promise.resolve().then(this.#findToken).catch(error => this.#client.emit("error", error));
+      if (round !== this.#round)
+        return;
+    }
+
     this.#untried = [...new Set([this.#last, ...this.#relays])].filter(relay => this.#relays.includes(relay) && !relay.socket);
     this.#tryNext();
   }
@@ -97,6 +107,10 @@ export class Dialer {
 
   #try(relay) {
     relay.url.searchParams.set("hypertoken-client", VERSION + Number(this.#client.presence.me !== null));
+    relay.url.searchParams.set("hypertoken-start", this.#client.rooms.next ? "room" : "lobby");
+    if (this.#token)
+      relay.url.searchParams.set("token", this.#token);
+
     try {
       if (!this.#Socket)
         throw new Error('There is no WebSocket. In Node.js 20, pass that of the package "ws" as the option WebSocket.');

@@ -5,7 +5,10 @@ export class Outbox {
   #entries = [];
   #size = 0;
 
-  /** With a broadcast, `direct` names those who do not need it. An entry takes the place of a waiting one with the same `replaces`. */
+  /**
+   * With a broadcast, `direct` names those who do not need it. An entry takes the place of a waiting one with the same `replaces`.
+   * One with `write` gets its text when it is its turn.
+   */
   add(entry) {
     const older = entry.replaces && this.#entries.find(({ replaces }) => replaces === entry.replaces);
     if (older) {
@@ -23,9 +26,17 @@ export class Outbox {
 
   addFirst(request) { this.#entries.unshift({ text: "", request }); }
 
-  next(canPack) {
+  /** Has the broadcasts go first that a new relay lacks. */
+  putBack(speech, heard, lostAt) {
+    const entries = speech.takeUnheard(heard, lostAt).map(({ text, number }) => ({ text, number, speech, direct: "[]" }));
+    entries.forEach(({ text }) => this.#size += text.length);
+    this.#entries = [...entries, ...this.#entries];
+  }
+
+  /** A numbered broadcast becomes a post if the relay keeps the room. */
+  next(canPack, isKept) {
     const direct = this.#entries[0]?.direct;
-    const fits = entry => entry?.isNumbered && entry.direct === direct;
+    const fits = entry => entry?.speech && entry.direct === direct;
     let count = 1;
     for (let size = 0; canPack && fits(this.#entries[0]) && size < RELAY_FRAME && fits(this.#entries[count]); count++)
       size += this.#entries[count].text.length;
@@ -40,11 +51,12 @@ export class Outbox {
       return entries[0];
 
     const message = count > 1 ? `{"type":"hypertoken:broadcasts","payload":[${texts}]` : texts[0].slice(0, -1);
-    return { text: `${message},"directPeerIds":${direct}}` };
+    const post = isKept && entries[0].speech ? `,"room:post":[${entries[0].speech.post(entries)}]` : "";
+    return { text: `${message},"directPeerIds":${direct}${post}}` };
   }
 
   clear(error) {
     this.#size = 0;
-    this.#entries.splice(0).forEach(({ request, reject }) => (request ?? { reject }).reject(error));
+    this.#entries.splice(0).forEach(({ request, reject }) => (request ?? { reject }).reject?.(error));
   }
 }

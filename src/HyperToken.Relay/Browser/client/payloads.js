@@ -31,6 +31,9 @@ export const payloadOf = ({ payload, hasBytes }) => hasBytes ? JSON.parse(JSON.s
 /** Reads JSON as a value that cannot be changed. A change inside it would reach nobody, so it should fail. */
 export const readFrozen = text => JSON.parse(text, (_, value) => Object.freeze(value));
 
+/** Only clients of an authenticated user have that field. */
+export const withUser = (detail, user) => user ? { ...detail, user } : detail;
+
 function readBytes(_, value) {
   if (typeof value?.[BYTES] !== "string")
     return value;

@@ -1,4 +1,4 @@
-import { payloadOf } from "./payloads.js";
+import { payloadOf, withUser } from "./payloads.js";
 import { Peer } from "./peer.js";
 import { PATIENCE, SMALL_GROUP } from "./shared.js";
 
@@ -7,6 +7,7 @@ const MAX_DORMANT = 100;
 
 // Times in milliseconds.
 const INTRODUCTION_LIMIT = 1500;
+const GOODBYE_LIMIT = 1000;
 const IDLE_LIMIT = 60_000;
 const DORMANT_LIMIT = 86_400_000;
 
@@ -33,8 +34,20 @@ export class PeerList {
 
   describe() {
     this.#isWatched = true;
-    return new Map(this.audience.filter(peer => peer.member.isAnnounced).map(({ id, path, link, member }) =>
-      [id, { path, roundTrip: link?.roundTrip ?? null, me: member.me, isHost: member.isHost }]));
+    const { kept: { list }, presence } = this.#client;
+    const peers = new Map(list.isWanted ? this.audience.filter(peer => peer.member.isAnnounced).map(peer => [peer.id, peer]) : []);
+    const host = presence.hostAmongMembers;
+    const view = (peer, me, isHost, user) => withUser({ path: peer?.path ?? "relay", roundTrip: peer?.link?.roundTrip ?? null, me, isHost }, user);
+    return new Map([
+      ...[...peers].map(([id, peer]) => [id, view(peer, peer.member.me, peer.member.isHost, peer.user)]),
+      ...list.all.map(({ id, me, user }) => [id, view(peers.get(id), me, id === host, user)]),
+    ]);
+  }
+
+  /** The number of clients in the room, this one included. */
+  get count() {
+    const { isActive, list, size } = this.#client.kept;
+    return isActive && !list.isWanted ? size : 1 + list.count + this.audience.filter(peer => peer.member.isAnnounced && !list.find(peer.id)).length;
   }
 
   countPaths() {
@@ -57,6 +70,41 @@ export class PeerList {
     return peer;
   }
 
+  known(id, address) { return this.all.find(each => each.id === id) ?? this.#byAddress.get(address); }
+
+  /** Returns the peer for a member. The relay has said who that is and where, so it needs no proof after a move. */
+  identify({ id, address, client: version, me = null }, author) {
+    const peer = this.known(id, address) ?? this.at(address, version);
+    const hasMoved = peer.address !== address;
+    const stranger = hasMoved ? this.#byAddress.get(address) : null;
+    this.#move(peer, address);
+    Object.assign(peer, { id, user: author.user, isMember: true, version: Math.max(peer.version, version) });
+    Object.assign(peer.member, { me, digest: 0, isHost: false });
+    author.attach(peer);
+    if (peer.held)
+      this.#introduce(peer);
+    if (this.#client.kept.list.find(id) && (!peer.isHere || peer.leftAt))
+      this.meet(peer);
+    if (hasMoved)
+      peer.reconnect(false);
+
+    this.#release(stranger?.held);
+    return peer;
+  }
+
+  /** The relay says that a member has left. The last messages of a friend may come after that, and end with its goodbye. */
+  memberLeft(peer, isLost) {
+    const leave = () => peer.isHere && peer.isMember && !this.#client.kept.list.find(peer.id) && this.putToSleep(peer);
+    if (!peer.link)
+      this.part(peer);
+    else if (isLost && peer.path !== "relay")
+      peer.leftAt ||= Date.now();
+    else if (isLost || !peer.theirKey)
+      leave();
+    else
+      setTimeout(leave, GOODBYE_LIMIT);
+  }
+
   /** Returns the peer at an address, which may be new. Its version is 0 for clients of other kinds. */
   at(address, version = 0) {
     let peer = this.#byAddress.get(address);
@@ -70,14 +118,14 @@ export class PeerList {
     return peer;
   }
 
-  /** Takes the relay's list of all who are in the room. */
+  /** Takes the relay's list of those in the room who are no members of a kept one. */
   gather(members) {
-    this.audience.filter(peer => !members.has(peer.address)).forEach(peer => this.left(peer.address));
+    this.audience.filter(peer => !peer.isMember && !members.has(peer.address)).forEach(peer => this.left(peer.address));
     members.forEach((version, address) => this.meet(this.at(address, version), members.size));
   }
 
   meet(peer, size = this.audience.length + Number(!peer.isHere)) {
-    const isSmall = size <= SMALL_GROUP;
+    const isSmall = Math.max(size, this.#client.kept.size - 1) <= SMALL_GROUP;
     peer.leftAt = 0;
     if (!peer.isHere) {
       peer.enter();
@@ -85,7 +133,7 @@ export class PeerList {
         peer.member.join(isSmall || this.#client.room);
     }
 
-    if (!peer.held && (isSmall ? peer.version : peer.isCurrent && this.#client.presence.hasNews))
+    if (!peer.held && (isSmall ? peer.version : peer.isCurrent && !peer.isMember && this.#client.presence.hasNews))
       peer.greet();
     else if (peer.held && this.#hasJustMoved && crypto.subtle)
       peer.prove(this.friends);
@@ -96,6 +144,8 @@ export class PeerList {
   /** The relay says that a client has left. A friend may be on its way to another relay. */
   left(address) {
     const peer = this.#byAddress.get(address);
+    if (peer?.isMember)
+      return;
 
     // It may have spoken and left at once.
     if (peer?.held && !peer.isChecked)
@@ -165,6 +215,9 @@ export class PeerList {
     const { fromPeerId: from, targetPeerId, type, payload } = message;
     const kind = type === "p2p" ? payload?.type : undefined;
     const broadcasts = type === "hypertoken:broadcasts" ? payload : message.broadcast && [message];
+    if (broadcasts && targetPeerId && this.#client.isChecked)
+      return;
+
     const peer = broadcasts || kind === "hypertoken:link" ? this.at(from, 1) : this.#byAddress.get(from);
     if (peer?.held && !peer.isChecked && kind === "hypertoken:link") {
       if (payload.was)
@@ -215,6 +268,8 @@ export class PeerList {
       return peer.hearNewest({ ...item, isBroadcast });
 
     const detail = { ...isBroadcast || item.fromPeerId === from ? { type: item.type } : item, payload: payloadOf(item), isBroadcast };
+    if (this.#client.isChecked)
+      delete detail.user;
     if (peer)
       peer.tell("message", detail);
     else
@@ -227,15 +282,22 @@ export class PeerList {
       if (!String(proofs).includes(await friend.proofFrom(newcomer.address)))
         continue;
 
-      this.#byAddress.delete(friend.address);
-      this.#byAddress.set(newcomer.address, friend);
-      friend.address = newcomer.address;
+      friend.isMember &&= friend.address === newcomer.address;
+      this.#move(friend, newcomer.address);
       this.meet(friend);
       friend.reconnect(this.#hasJustMoved);
       return this.#release(newcomer.held);
     }
 
     this.#introduce(newcomer);
+  }
+
+  #move(peer, address) {
+    if (peer.address === address)
+      return;
+
+    this.#byAddress.delete(peer.address);
+    this.#byAddress.set(peer.address = address, peer);
   }
 
   #introduce(newcomer) {

@@ -2,7 +2,7 @@ import { Hearing } from "./broadcasts.js";
 import { Channel } from "./channel.js";
 import { FileReceiver } from "./file-receiver.js";
 import { Link } from "./link.js";
-import { payloadOf } from "./payloads.js";
+import { payloadOf, withUser } from "./payloads.js";
 import { Member } from "./presence.js";
 import { Questions } from "./questions.js";
 import { failure, ignore, MAX_PIECE, PATIENCE, randomText, RELAY_FRAME, toBase64, toPeer, VERSION } from "./shared.js";
@@ -26,6 +26,12 @@ export class Peer {
   held = null;
   isChecked = false;
 
+  /** Whether the relays keep the room for both, and so say who the peer is. */
+  isMember = false;
+  user;
+  canRepeat = true;
+  hearing = new Hearing(this);
+
   /** Friends have given each other keys. */
   theirKey = null;
 
@@ -41,7 +47,6 @@ export class Peer {
   fileTurn = Promise.resolve();
 
   #client;
-  #hearing = new Hearing(this);
   #key = randomText();
   #knowsMeAs;
   #hears;
@@ -67,7 +72,7 @@ export class Peer {
   /** Whether it knows profiles, the state, questions, binary data in objects, and the faster ways of files. */
   get isCurrent() { return this.version >= VERSION; }
 
-  tell(type, detail) { this.member.emit(type, { ...detail, from: this.id }); }
+  tell(type, detail) { this.member.emit(type, withUser({ ...detail, from: this.id }, this.user)); }
 
   /** The peer is in the room. One that was dormant also gets the broadcasts that it has missed. */
   enter() {
@@ -76,7 +81,7 @@ export class Peer {
     if (this.#isBack)
       [this.dormantSince, this.#failure, this.#wokeAt] = [0, null, Date.now()];
     else
-      this.since = this.#client.speech.last + 1;
+      this.since = this.#client.kept.list.find(this.id)?.since ?? this.#client.speech.last + 1;
   }
 
   /** Messages that it has not acknowledged fail, although it gets them if it returns. */
@@ -161,7 +166,7 @@ export class Peer {
 
   hear(item) {
     this.heardAt = Date.now();
-    this.#hearing.take(item);
+    this.hearing.take(item);
   }
 
   /** Takes a message of which only the newest counts, unless a later one of its type has overtaken it. */
@@ -169,7 +174,7 @@ export class Peer {
     const { type, newest } = item;
     const isBroadcast = item.isBroadcast === true;
     const key = `${isBroadcast} ${type}`;
-    if (newest <= this.#newest.get(key) || isBroadcast && !this.isHere)
+    if (newest <= this.#newest.get(key) || isBroadcast && !this.isHere && !this.isMember)
       return;
 
     if (this.#newest.size === MAX_NEWEST_TYPES)
@@ -181,8 +186,8 @@ export class Peer {
 
   /** What the peer has said in other rooms is over. */
   listenIn(room) {
-    if (this.#hearing.room !== room)
-      this.#hearing = new Hearing(this);
+    if (this.hearing.room !== room)
+      this.hearing = new Hearing(this);
   }
 
   /** Messages may be lost. A new address needs a proof first. */
@@ -210,7 +215,7 @@ export class Peer {
   proofFrom(address) { return proofOf(this.theirKey, this.#key, address, this.#client.address); }
 
   tick(now, wantsRoundTrip) {
-    this.#hearing.tick(now);
+    this.hearing.tick(now);
     this.member.tick(now);
     this.files.tick(now);
     const isStuck = this.link?.isStuck(now);
@@ -281,15 +286,20 @@ export class Peer {
 
   #handle(item) {
     const { hello, start, profile, want, bye } = item;
-    const { peers, presence, room, speech, state } = this.#client;
+    const { isChecked, kept, peers, presence, room, speech, state } = this.#client;
+    if (profile && !this.isMember)
+      this.member.hear(profile, item.room);
+
+    // Links go round the relay's checks.
+    if (isChecked && (start || want || item.broadcast || item.isBroadcast && kept.list.find(this.id)?.isMute !== false))
+      return;
+
     if (start && item.isBack && this.isHere && Date.now() - this.#wokeAt > PATIENCE) {
       this.#repeatBroadcasts(this.since);
       this.member.rejoin();
-      presence.becomeYoungest();
+      if (!this.isMember)
+        presence.becomeYoungest();
     }
-
-    if (profile)
-      this.member.hear(profile, item.room);
 
     if (hello) {
       this.theirKey = String(hello.key);
@@ -297,11 +307,11 @@ export class Peer {
       this.#takesChannels = hello.direct;
       this.#upgrade(Date.now());
     } else if (start) {
-      this.#hearing.start(start, item.room);
-      if (item.room === room)
+      this.hearing.start(start, item.room);
+      if (item.room === room && !this.isMember)
         peers.meet(this);
     } else if (item.broadcast) {
-      if (this.#hearing.room === room)
+      if (this.hearing.room === room)
         this.hear(item);
     } else if (want) {
       this.#repeatBroadcasts(this.isHere && want[0] === speech.stream ? Math.max(want[1], this.since) : Infinity);

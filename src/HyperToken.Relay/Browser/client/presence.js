@@ -1,4 +1,4 @@
-import { readFrozen } from "./payloads.js";
+import { readFrozen, withUser } from "./payloads.js";
 import { PATIENCE, SMALL_GROUP, stampAfter, VERSION } from "./shared.js";
 
 const MAX_ME = 16 << 10;
@@ -21,6 +21,7 @@ export class Presence {
   #rank = null;
   #arrival = null;
   #isDue = false;
+  #count = 1;
 
   constructor(client) { this.#client = client; }
 
@@ -33,6 +34,14 @@ export class Presence {
 
     this.#me = readFrozen(text);
     this.#publish();
+  }
+
+  get rank() { return this.#rank; }
+
+  /** The id of the host, if the relays keep the room for it. Other pages tell their ranks themselves. */
+  get hostAmongMembers() {
+    const { id, rank } = this.#client.kept.list.oldest ?? {};
+    return this.#isOldest(rank, id) ? id : null;
   }
 
   get profile() { return { me: this.#me, rank: this.#rank, isHost: this.isHost, digest: this.#client.state.digest }; }
@@ -88,18 +97,25 @@ export class Presence {
 
   update() {
     this.#isDue = false;
+    const { closing, id, kept, peers } = this.#client;
     const hasArrived = this.#arrival && this.#isAnswered();
     if (hasArrived) {
-      this.#rank = stampAfter(Math.max(0, ...this.#members.map(({ member }) => member.rank)));
+      const highest = Math.max(0, ...this.#members.map(({ member }) => member.rank));
+      this.#rank = kept.isActive && kept.rank > highest ? kept.rank : stampAfter(highest);
       this.end();
     }
 
     const wasHost = this.isHost;
-    this.isHost = this.#rank !== null && !this.#members.some(({ member, id }) => member.isOlderThan(this.#rank, id < this.#client.id));
+    this.isHost = this.#rank !== null && this.#isOldest(this.#rank, id) && (!kept.isActive || kept.list.oldest?.id === id);
     if (hasArrived || this.isHost !== wasHost)
       this.#publish();
-    if (this.isHost !== wasHost && !this.#client.closing.signal.aborted)
+    if (closing.signal.aborted)
+      return;
+
+    if (this.isHost !== wasHost)
       this.#client.emit("host", { isHost: this.isHost });
+    if (this.#count !== peers.count)
+      this.#client.emit("memberCount", { count: this.#count = peers.count });
   }
 
   end() {
@@ -107,7 +123,10 @@ export class Presence {
     this.#arrival = null;
   }
 
-  get #members() { return this.#client.peers.audience.filter(peer => peer.isCurrent); }
+  /** Those who tell each other who they are, because no relay does. */
+  get #members() { return this.#client.peers.audience.filter(peer => peer.isCurrent && !peer.isMember); }
+
+  #isOldest(rank, id) { return !this.#members.some(peer => peer.member.isOlderThan(rank, peer.id < id)); }
 
   #isAnswered() {
     const { asked, since } = this.#arrival;
@@ -118,6 +137,7 @@ export class Presence {
   }
 
   #publish() {
+    this.#client.kept.publish();
     const members = this.#members.filter(peer => !peer.held);
     const receivers = members.filter(peer => peer.link || members.length <= SMALL_GROUP || this.hasNews);
     const item = receivers.length > 0 && JSON.stringify({ profile: this.profile, room: this.#client.room });
@@ -163,7 +183,7 @@ export class Member {
     this.heardAt = room === this.#client.room ? Date.now() : Infinity;
     if (this.#waiting)
       this.#announce();
-    else if (hasChanged && this.isAnnounced)
+    else if (hasChanged && this.isAnnounced && this.#isTold)
       this.emit("changed", { id: this.#peer.id, me: this.me });
 
     this.#client.state.fetch();
@@ -174,7 +194,7 @@ export class Member {
     this.#joinedAt = Date.now();
     if (this.#room !== this.#client.room)
       this.#forgetRoom();
-    if (this.#peer.version > VERSION && willGreet && this.#room === undefined)
+    if (this.#peer.version > VERSION && willGreet && !this.#peer.isMember && this.#room === undefined)
       this.#waiting ??= [];
     else
       this.#announce();
@@ -188,12 +208,13 @@ export class Member {
     this.#forgetRoom();
     this.#room = mayReturn ? this.#client.room : undefined;
     this.wasBefore = this.isAnnounced = false;
-    this.emit("left", { id: this.#peer.id });
+    if (this.#isTold)
+      this.emit("left", { id: this.#peer.id });
   }
 
   /** The peer has seen this client leave and join. Pages introduce themselves on `joined`, so this one gets the same events. */
   rejoin() {
-    if (!this.isAnnounced)
+    if (!this.isAnnounced || !this.#isTold)
       return;
 
     this.emit("left", { id: this.#peer.id });
@@ -212,11 +233,21 @@ export class Member {
       this.#announce();
   }
 
+  /** Whether the page hears from here that the peer comes and goes. Otherwise the MemberList tells it, or it wants no list. */
+  get #isTold() {
+    const { list } = this.#client.kept;
+    return list.isWanted && !list.find(this.#peer.id);
+  }
+
   #announce() {
     const waiting = this.#waiting ?? [];
     this.#waiting = null;
     this.isAnnounced = true;
-    [["joined", { id: this.#peer.id, me: this.me }], ...waiting].forEach(([type, detail]) => this.emit(type, detail));
+    if (this.#isTold)
+      this.emit("joined", withUser({ id: this.#peer.id, me: this.me }, this.#peer.user));
+
+    waiting.forEach(([type, detail]) => this.emit(type, detail));
+    this.#client.presence.updateSoon();
   }
 
   #forgetRoom() {

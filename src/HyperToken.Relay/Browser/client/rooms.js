@@ -7,6 +7,8 @@ const MAX_CODE = 64;
 export class Rooms {
   #client;
   #wanted;
+  #exactName;
+  #lostAt = 0;
   #entered;
   #change;
   #early = 0;
@@ -25,12 +27,16 @@ export class Rooms {
 
     this.#client = client;
     this.#wanted = (room ?? exactRoom) === null ? null : toCode(room ?? exactRoom, exactRoom !== null);
+    this.#exactName = exactRoom;
     this.ready = this.#during(new Promise((resolve, reject) => this.#entered = { resolve, reject }));
   }
 
   get isAsking() { return this.#request !== null; }
 
   get isChanging() { return this.#change !== null; }
+
+  /** The room that a new connection enters, if any. */
+  get next() { return this.#client.room ?? this.#wanted; }
 
   change(type, code, options) { return this.#during(this.#queue(this.#change, type, code, options)); }
 
@@ -43,9 +49,10 @@ export class Rooms {
   }
 
   /** Asks a new connection for the room that the client was in, or wants. */
-  opened() {
+  opened(lostAt) {
     const { address, outbox } = this.#client;
-    const room = this.#client.room ?? this.#wanted;
+    const room = this.next;
+    this.#lostAt = Math.min(this.#lostAt || Infinity, lostAt);
     this.#members = new Map();
     this.isOutside = Boolean(room) && (this.isOutside || !this.#ownAddresses.has(address));
     this.#ownAddresses.add(address);
@@ -53,7 +60,8 @@ export class Rooms {
       outbox.addFirst(this.#request);
 
     this.#request = null;
-    outbox.addFirst({ text: room && roomRequest("room:join", room, true), room, resolve: this.#entered.resolve, reject: error => this.#lost(error) });
+    const [resolve, reject] = [this.#entered.resolve, error => this.#lost(error)];
+    outbox.addFirst({ type: room && "room:join", room, name: this.#exactName, create: true, resolve, reject });
   }
 
   // A relay names the members before it says that the client is in the room, but after the client's echo.
@@ -61,11 +69,15 @@ export class Rooms {
   ask(request) {
     request.askedAt = Date.now();
     this.#request = request;
-    return [toPeer(this.#client.address, ECHO), request.text];
+    const { address, kept, room: present } = this.#client;
+    const { type, room, name, create } = request;
+    const member = type && type !== "room:leave" ? kept.describe(room?.trim().toUpperCase() === present) : undefined;
+    const more = member && { member, name: name?.normalize() };
+    return [toPeer(address, ECHO), type && JSON.stringify({ type, payload: { roomCode: room }, create, ...more })];
   }
 
   echoed() {
-    if (this.#request?.text) {
+    if (this.#request?.type) {
       this.#request.isNext = true;
       this.#members = new Map();
     } else if (this.#request) {
@@ -104,8 +116,8 @@ export class Rooms {
     const room = code && toCode(code, exact);
     await before?.catch(ignore);
     this.#client.closing.signal.throwIfAborted();
-    const text = roomRequest(type, room, create);
-    return new Promise((resolve, reject) => this.#client.post("", { request: { isWish: true, text, room, resolve, reject } }));
+    const request = { isWish: true, type, room, name: exact ? code : null, create };
+    return new Promise((resolve, reject) => this.#client.post("", { request: { ...request, resolve, reject } }));
   }
 
   /** Broadcasts wait until the client is in the room. The page also waits until it knows the members and the state. */
@@ -125,7 +137,8 @@ export class Rooms {
     }));
   }
 
-  #answered({ type = "", roomCode = null, message = "" }) {
+  #answered(answer) {
+    const { type = "", roomCode = null, message = "" } = answer;
     const request = this.#request;
     const members = this.#members;
     this.#request = this.#members = null;
@@ -136,14 +149,15 @@ export class Rooms {
     if (type === "room:error")
       return request.reject(new Error(message ? `${message}: ${request.room}` : "The relay does not answer."));
 
-    this.#enter(roomCode, members);
+    this.#exactName = request.name;
+    this.#enter(roomCode, members, answer);
     if (roomCode && this.isChanging)
       this.#client.holdMessagesUntil(this.#client.presence.arrived);
 
     request.resolve(roomCode);
   }
 
-  #enter(room, members) {
+  #enter(room, members, answer) {
     const client = this.#client;
     if (room !== client.room) {
       // What the page has written before its first room is for that room.
@@ -151,12 +165,15 @@ export class Rooms {
         client.state.clear();
 
       client.presence.resign();
+      client.kept.leave();
       client.peers.leaveRoom(room);
       client.room = room;
       client.speech = new Speech(client.speech.stream + 1);
     }
 
     this.#wanted = null;
+    client.kept.enter(answer, this.#lostAt);
+    this.#lostAt = 0;
     client.peers.gather(members);
     client.presence.arrive();
   }
@@ -164,13 +181,11 @@ export class Rooms {
   /** What was meant for the room must not reach others. */
   #lost(error) {
     this.#client.outbox.clear(error);
-    this.#enter(null, new Map());
+    this.#enter(null, new Map(), {});
     this.#entered.reject(error);
     this.#client.report(Promise.reject(error));
   }
 }
-
-const roomRequest = (type, roomCode, create) => JSON.stringify({ type, payload: { roomCode }, create });
 
 function toCode(room, isExact) {
   if (!room || typeof room !== "string")

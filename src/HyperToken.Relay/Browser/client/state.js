@@ -1,4 +1,4 @@
-import { readFrozen } from "./payloads.js";
+import { readFrozen, withUser } from "./payloads.js";
 import { PATIENCE, stampAfter } from "./shared.js";
 
 const MAX_STATE = 256 << 10;
@@ -6,7 +6,8 @@ const MAX_DELETED = 1000;
 
 /**
  * The object that the members of a room share. Every member has a copy, and for each key the write with the highest stamp wins.
- * A writer tells all members. Profiles carry a digest, and a client fetches the copy of a member whose digest differs from its own.
+ * A writer tells its relay, and itself tells those for whom no relay keeps the room. Their profiles carry a digest, and a client fetches
+ * the copy of one whose digest differs from its own.
  */
 export class SharedState {
   #client;
@@ -36,6 +37,8 @@ export class SharedState {
 
   get all() { return [...this.#entries].map(([key, entry]) => [key, ...entry]); }
 
+  entriesOf(keys) { return keys.filter(key => this.#entries.has(key)).map(key => [key, ...this.#entries.get(key)]); }
+
   clear() {
     const keys = Object.keys(this.#values);
     keys.forEach(key => delete this.#values[key]);
@@ -55,19 +58,59 @@ export class SharedState {
       return;
     }
 
-    for (const [key, stamp, text] of writes) {
-      const [known, knownText] = this.#entries.get(key) ?? [0];
-
+    for (const [key, stamp, text] of this.#client.isChecked ? [] : writes) {
       // Members that write at the same time can exceed the limit together.
-      if (typeof key === "string" && Number.isFinite(stamp) && (stamp > known || stamp === known && text > knownText) && this.#sizeWith(key, text) <= 2 * MAX_STATE)
-        this.#set(key, stamp, text, peer.id);
+      if (typeof key !== "string" || !Number.isFinite(stamp) || !isNewer(stamp, text, this.#entries.get(key)) || this.#sizeWith(key, text) > 2 * MAX_STATE)
+        continue;
+
+      this.#set(key, stamp, text, peer.id);
+      if (!peer.isMember)
+        this.#client.kept.write(key);
+    }
+  }
+
+  /** Server code has no links, so pages pass its writes on to those who get none from a relay. */
+  takeFromRelay(entries, from = null, user = undefined, isServer = false) {
+    for (const [key, stamp, text] of entries) {
+      if (isNewer(stamp, text, this.#entries.get(key)))
+        this.#set(key, stamp, text, from, user);
+    }
+
+    if (isServer)
+      this.#tell(entries, peer => !peer.isMember);
+  }
+
+  /** Takes the relay's copy, and tells the relay what that lacks. A client that may not write gives way instead. */
+  compare(entries) {
+    const { kept } = this.#client;
+    const theirs = new Map(entries.map(([key, ...entry]) => [key, entry]));
+    const own = this.all.filter(([key, stamp, text]) => isNewer(stamp, text, theirs.get(key)));
+    if (kept.access.mayWrite)
+      own.forEach(([key]) => kept.write(key));
+    else
+      this.takeBack(own, entries);
+
+    this.takeFromRelay(entries);
+  }
+
+  /** Undoes writes that the relay has refused, unless they are overwritten already. */
+  takeBack(refused, valid) {
+    const entries = new Map(valid.map(([key, ...entry]) => [key, entry]));
+    for (const [key, stamp] of refused) {
+      if (this.#entries.get(key)?.[0] !== stamp)
+        continue;
+
+      const [validStamp, text] = entries.get(key) ?? [0, null];
+      this.#set(key, validStamp, text, null);
+      if (this.#entries.get(key)?.[0] === 0)
+        this.#entries.delete(key);
     }
   }
 
   /** Asks one member at a time, because after its answer the others' digests will usually fit. */
   fetch() {
     const { peers, presence, room } = this.#client;
-    const members = this.#fetching ? [] : peers.audience.filter(({ member }) => member.digest);
+    const members = this.#fetching || this.#client.isChecked ? [] : peers.audience.filter(({ member }) => member.digest);
     const digest = members.length > 0 && this.digest;
     members.filter(({ member }) => member.digest === digest).forEach(({ member }) => member.digest = 0);
     const peer = members.find(({ member }) => member.digest);
@@ -92,18 +135,27 @@ export class SharedState {
   }
 
   #write(key, text) {
-    const { closing, id, peers, room } = this.#client;
+    const { closing, id, kept } = this.#client;
     closing.signal.throwIfAborted();
+    if (!kept.access.mayWrite)
+      throw new Error("This client may not write here.");
     if (typeof key !== "string")
       throw new TypeError("The keys of the state are texts.");
     if (this.#sizeWith(key, text) > Math.max(MAX_STATE, this.#size))
       throw new RangeError(`The state of a room can have ${MAX_STATE} characters of JSON.`);
 
     const stamp = stampAfter(this.#lastStamp);
-    const item = JSON.stringify({ state: [[key, stamp, text]], room });
-    peers.audience.filter(peer => peer.isCurrent && !peer.held && (room || peer.link)).forEach(peer => peer.push(item));
-    this.#set(key, stamp, text, id);
+    this.#tell([[key, stamp, text]], peer => !peer.isMember || peer.channel?.isOpen);
+    kept.write(key);
+    this.#set(key, stamp, text, id, kept.access.user);
     return true;
+  }
+
+  #tell(state, needsIt) {
+    const { peers, room } = this.#client;
+    const receivers = peers.audience.filter(peer => peer.isCurrent && !peer.held && (room || peer.link) && needsIt(peer));
+    const item = receivers.length > 0 && JSON.stringify({ state, room });
+    receivers.forEach(peer => peer.push(item));
   }
 
   #sizeWith(key, text) {
@@ -111,7 +163,7 @@ export class SharedState {
     return this.#size + sizeOf(text) - sizeOf(this.#entries.get(key)?.[1]);
   }
 
-  #set(key, stamp, text, from) {
+  #set(key, stamp, text, from, user = undefined) {
     const value = text === null ? undefined : readFrozen(text);
     const hasChanged = text !== (this.#entries.get(key)?.[1] ?? null);
     this.#size = this.#sizeWith(key, text);
@@ -126,6 +178,8 @@ export class SharedState {
     }
 
     if (hasChanged)
-      this.#client.emit("state", { key, value, from });
+      this.#client.emit("state", withUser({ key, value, from }, user));
   }
 }
+
+const isNewer = (stamp, text, [known, knownText] = [0, null]) => stamp > known || stamp === known && (text ?? "") > (knownText ?? "");

@@ -1,0 +1,210 @@
+import { Author } from "./broadcasts.js";
+import { MemberList } from "./member-list.js";
+import { VERSION } from "./shared.js";
+
+/** More than a relay's history holds, so that nothing that it replays is heard twice. */
+const MAX_AUTHORS = 20_000;
+const FULL_ACCESS = Object.freeze({ user: null, mayPublish: true, mayWrite: true });
+
+/**
+ * The room as the relays keep it. The page tells its relay each change once, and gets all news from there. After a lost connection it
+ * names its position in each relay's stream, and gets the rest.
+ */
+export class KeptRoom {
+  /** False outside rooms, and at relays that keep none. It stays true while the client looks for another relay. */
+  isActive = false;
+
+  /** Proves to any relay that the client's id is its own. */
+  key;
+  access = FULL_ACCESS;
+  size = 0;
+  rank = 0;
+
+  #client;
+  #keepState;
+  #entries = 0;
+  #positions = null;
+  #authors = new Map();
+  #snapshot = [];
+  #unsent = new Set();
+
+  /** The profile that the relay has, and the one in the request that is open. */
+  #told;
+  #asked;
+
+  constructor(client, { memberList = true, keepState = 0 }) {
+    if (!(keepState >= 0 && keepState < 2 ** 40))
+      throw new RangeError("keepState is a number of milliseconds.");
+
+    this.#client = client;
+    this.#keepState = keepState;
+    this.list = new MemberList(client, memberList !== false);
+  }
+
+  /** Returns the field `member` for a request to enter a room, or nothing if the relay cannot keep that. */
+  describe(isSameRoom) {
+    const { id, presence, speech, welcome } = this.#client;
+    const [me, rank] = [presence.me, isSameRoom ? presence.rank : null];
+    this.#snapshot = [];
+    this.#asked = me;
+    return this.key && welcome.key && {
+      id, key: this.key, entry: ++this.#entries, stay: speech.stream + Number(!isSameRoom), me, rank,
+      memberList: this.list.isWanted, keepState: this.#keepState, at: isSameRoom ? this.#positions : null,
+    };
+  }
+
+  /** Takes the relay's answer. The client has heard its previous relay for the last time at `heardAt`. */
+  enter(answer, heardAt) {
+    const { member, members } = answer;
+    if (!member)
+      return this.isActive && this.leave();
+
+    const client = this.#client;
+    const { user = null, mayPublish, mayWrite, rank, hasLeft, heard } = member;
+    this.isActive = true;
+    this.access = Object.freeze({ user, mayPublish, mayWrite });
+    this.rank = rank;
+    this.#told = JSON.stringify({ me: this.#asked, rank });
+    this.#positions ??= {};
+    if (hasLeft)
+      client.presence.resign();
+
+    this.#takeHead(answer);
+    client.outbox.putBack(client.speech, heard, heardAt);
+    client.state.compare(this.#snapshot.splice(0));
+    this.list.replace(members, hasLeft, heard === undefined);
+    this.publish();
+  }
+
+  /** Members with a peer stay until that leaves, so the client can go on in the same room at a relay that keeps none. */
+  leave() {
+    this.isActive = false;
+    this.access = FULL_ACCESS;
+    this.size = 0;
+    this.#positions = null;
+    this.#authors.clear();
+    this.#unsent.clear();
+    this.list.clear();
+  }
+
+  /** Returns false if the message is not about this room. */
+  received(message) {
+    const { type, entries, items } = message;
+    const client = this.#client;
+    if (type === "room:state") {
+      this.#snapshot = entries;
+    } else if (type === "room:news") {
+      this.#takeHead(message);
+      items.forEach(item => client.guard(item.from ?? item.id, () => this.#take(item)));
+    } else if (type === "room:letter") {
+      client.guard(message.from, () => this.#pass(this.authorOf(message.from, message.user), message.message));
+    } else if (type === "room:refused") {
+      client.state.takeBack(message.refused, entries);
+      client.emit("error", new Error(message.message));
+    } else {
+      return false;
+    }
+
+    return true;
+  }
+
+  /** Tells the relay the client's `me` and rank, if they have changed by the time that it is their turn. */
+  publish() {
+    const { presence } = this.#client;
+    const profile = () => JSON.stringify({ me: presence.me, rank: presence.rank ?? this.rank });
+    if (this.isActive && profile() !== this.#told)
+      this.#post("me", () => profile() !== this.#told && (this.#told = profile()));
+  }
+
+  /** Tells the relay the value of a key. All that are written before it is their turn share one message. */
+  write(key) {
+    if (!this.isActive || !this.access.mayWrite)
+      return;
+
+    if (this.#unsent.size === 0) {
+      this.#post("write", () => {
+        const entries = this.#client.state.entriesOf([...this.#unsent]);
+        this.#unsent.clear();
+        return entries.length > 0 && JSON.stringify({ entries });
+      });
+    }
+
+    this.#unsent.add(key);
+  }
+
+  authorOf(id, user) {
+    let author = this.#authors.get(id);
+    if (!author) {
+      if (this.#authors.size === MAX_AUTHORS)
+        this.#authors.delete(this.#authors.keys().next().value);
+
+      this.#authors.set(id, author = new Author(this.#client, id));
+    }
+
+    author.user = user;
+    return author;
+  }
+
+  /** Returns the peer for a member. Most members of a large room never need one. */
+  peerOf(id) {
+    const member = this.list.find(id) ?? (this.list.isWanted ? null : this.#authors.get(id));
+    return member?.client ? this.#client.peers.identify(member, this.authorOf(id, member.user)) : undefined;
+  }
+
+  #post(type, write) {
+    const complete = fields => fields ? `{"type":"room:${type}",${fields.slice(1)}` : "";
+    this.#client.post("", { replaces: `room:${type}`, write: () => complete(this.isActive && write()) });
+  }
+
+  #takeHead({ at = {}, size = undefined, host = undefined }) {
+    for (const [stream, position] of Object.entries(at))
+      this.#positions[stream] = Math.max(this.#positions[stream] ?? 0, position);
+
+    if (size) {
+      this.size = size;
+      this.list.host = host;
+      this.#client.presence.updateSoon();
+    }
+  }
+
+  #take(item) {
+    const { id, left, from, user, entries, message, post } = item;
+    const client = this.#client;
+    if (entries)
+      return client.state.takeFromRelay(entries, from, user, this.list.find(from)?.client === 0);
+    if ((id ?? left ?? from) === client.id)
+      return;
+    if (id)
+      return this.list.put(item);
+    if (left)
+      return this.list.remove(left, item.isLost);
+
+    const author = this.authorOf(from, user);
+    if (!message)
+      return author.hearing.lose(post);
+
+    // Server code numbers only its posts.
+    const broadcasts = message.type === "hypertoken:broadcasts" ? message.payload : [message];
+    author.address = message.fromPeerId;
+    author.client = post && !broadcasts[0].broadcast ? 0 : VERSION;
+    if (post)
+      broadcasts.forEach(each => author.hearing.take(each.broadcast ? each : { ...each, broadcast: post }));
+    else if (author.peer?.link)
+      this.#pass(author, message);
+    else
+      author.hearUnnumbered(message);
+  }
+
+  /** Hands a member's message to its peer. Only links need one. */
+  #pass(author, message) {
+    const { peers } = this.#client;
+    author.address = message.fromPeerId;
+    const isLink = message.payload?.type === "hypertoken:link";
+    author.client ||= isLink ? VERSION : 0;
+    const peer = (isLink || author.peer?.link) && peers.identify(this.list.find(author.id) ?? author, author);
+    if (peer)
+      peers.heard({ ...message, fromPeerId: peer.address });
+    else
+      author.hearUnnumbered(message);
+  }
+}

@@ -1,0 +1,98 @@
+import { readFrozen, withUser } from "./payloads.js";
+import { PATIENCE, SMALL_GROUP } from "./shared.js";
+
+/**
+ * The members that the relay has named. There may be thousands, so they are plain records. A member has a Peer only in a small room, or
+ * once it gets a message of its own. The page is told of a client while it is on this list, or its peer is in the room.
+ */
+export class MemberList {
+  /** The id and rank of the oldest page, as the relay has them. */
+  host;
+
+  #client;
+  #members = new Map();
+
+  /** Members that a new relay does not know yet, and since when. They may be on their way to it. */
+  #missing = new Map();
+
+  constructor(client, isWanted) {
+    this.#client = client;
+    this.isWanted = isWanted;
+  }
+
+  get all() { return [...this.#members.values()]; }
+
+  get count() { return this.#members.size; }
+
+  /** The id and rank of the oldest page. */
+  get oldest() { return [...this.#missing.keys()].reduce((one, other) => other.rank && !(one?.rank < other.rank) ? other : one, this.host); }
+
+  find(id) { return this.#members.get(id); }
+
+  /** Takes the relay's whole list. */
+  replace(members, hasLeft, isRelayNew) {
+    const listed = new Set(members.map(({ id }) => id));
+    for (const member of this.all) {
+      if (listed.has(member.id))
+        hasLeft && this.#announceAgain(member);
+      else if (!isRelayNew)
+        this.remove(member.id, true);
+      else if (!this.#missing.has(member))
+        this.#missing.set(member, Date.now());
+    }
+
+    members.forEach(member => this.put(member));
+  }
+
+  put({ id, address = id, client: version, rank, user = undefined, isMute = false, me: said = null }) {
+    const client = this.#client;
+    const known = this.#members.get(id);
+    const peer = client.peers.known(id, address);
+    const wasAnnounced = known ?? (peer?.id === id && peer.member.isAnnounced && peer.member);
+    const text = JSON.stringify(said);
+    const hasChanged = wasAnnounced && text !== JSON.stringify(wasAnnounced.me);
+    const me = wasAnnounced && !hasChanged ? wasAnnounced.me : readFrozen(text);
+    this.#missing.delete(known);
+    this.#members.set(id, { id, address, client: version, rank, user, isMute, me, since: known?.since ?? client.speech.last + 1 });
+    if (peer || client.kept.size <= SMALL_GROUP + 1)
+      client.kept.peerOf(id);
+    if (!wasAnnounced || hasChanged)
+      client.emit(hasChanged ? "changed" : "joined", withUser({ id, me }, user));
+  }
+
+  remove(id, isLost) {
+    const client = this.#client;
+    const member = this.#members.get(id);
+    if (!member)
+      return;
+
+    const peer = client.peers.known(id);
+    this.#members.delete(id);
+    this.#missing.delete(member);
+    client.presence.updateSoon();
+
+    // A peer that is no member any more has moved to a relay that keeps no rooms.
+    if (!peer?.isHere)
+      client.emit("left", { id });
+    else if (peer.isMember)
+      client.peers.memberLeft(peer, isLost);
+  }
+
+  clear() {
+    const { closing, peers } = this.#client;
+    const members = this.all;
+    this.#members.clear();
+    this.#missing.clear();
+    peers.all.forEach(peer => peer.isMember = false);
+    if (!closing.signal.aborted)
+      members.forEach(({ id }) => peers.known(id)?.isHere || this.#client.emit("left", { id }));
+  }
+
+  tick(now) { this.#missing.forEach((since, { id }) => Math.abs(now - since) > PATIENCE && this.remove(id, true)); }
+
+  /** The member has seen this client leave and join. Pages introduce themselves on `joined`, so this one gets the same events. */
+  #announceAgain({ id, me, user }) {
+    this.#client.emit("left", { id });
+    this.#client.emit("joined", withUser({ id, me }, user));
+  }
+}
