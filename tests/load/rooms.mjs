@@ -1,0 +1,115 @@
+#!/usr/bin/env node
+import { existsSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
+import { cpu } from './rooms/cpu.mjs';
+import { crowd } from './rooms/crowd.mjs';
+import { list } from './rooms/list.mjs';
+import { startRelays } from './rooms/relays.mjs';
+import { Room } from './rooms/room.mjs';
+import { ServerProcess } from './server-process.mjs';
+
+const help = `rooms: what large rooms cost, and whether they survive the death of a relay
+
+  npm install && node rooms.mjs [options] [crowd] [list] [cpu]
+
+Each case starts three relays, and pages with the relays' hypertoken.js in processes of their own. Without a name, all cases run.
+
+  crowd  a room without a member list: time to enter, messages for a broadcast and a write; then a relay is killed
+  list   a room with me, state and member list: time to enter, messages when one comes or leaves; then a relay is killed
+  cpu    processor time per delivery and delay, in turns with a group of ASP.NET Core SignalR (needs the .NET SDK)
+
+The exit code is 1 if a delivery is lost, repeated or out of order, if a page gets the event missed or error, or if lists or
+states disagree. Times and costs are only printed. Counts of messages leave out the periodic reports and echoes.
+
+Options:
+  --program PATH  the hypertoken command                                          this repository's release build
+  --members N     members of the room                                             10000 for crowd, else 1000
+  --small N       list: members of the smaller room that a newcomer enters        100
+  --at-once N     pages that are entering at the same time                        500
+  --workers N     processes with pages                                            2
+  --senders N     pages that send, spread over the relays                         10 for cpu, else 6
+  --rate N        broadcasts a second, of all senders together                    50 for cpu, else 6
+  --seconds N     how long they send: in a round, or before and after the kill    5 for cpu, else 3
+  --hold N        seconds for which all must still agree after the kill           40
+  --no-kill       kills no relay
+  --rounds N      cpu: rounds for each server                                     5
+  --warm-up N     cpu: seconds under load before the first round                  15
+  --patience N    seconds after which waiting counts as a failure                 120
+  --help
+
+Example: node rooms.mjs list --members 200 --small 20
+`;
+
+const built = fileURLToPath(new URL('../../src/HyperToken.Node/bin/Release/net10.0/hypertoken', import.meta.url));
+
+/** The least value of each option, and its default. */
+const numbers = {
+    members: [3, 1000], small: [2, 100], 'at-once': [1, 500], workers: [1, 2], senders: [1, 6], rate: [1, 6],
+    seconds: [1, 3], hold: [0, 40], rounds: [1, 5], 'warm-up': [0, 15], patience: [1, 120],
+};
+
+const cases = {
+    crowd: { run: crowd, defaults: { members: 10_000 } },
+    list: { run: list, defaults: {} },
+    cpu: { run: cpu, defaults: { senders: 10, rate: 50, seconds: 5 } },
+};
+
+function settingsOf(name, values) {
+    if (!Object.hasOwn(cases, name))
+        throw new Error(`"${name}" is none of ${Object.keys(cases).join(', ')}`);
+
+    const settings = { kills: !values['no-kill'] };
+    for (const [option, [least, usual]] of Object.entries(numbers)) {
+        const value = Number(values[option] ?? cases[name].defaults[option] ?? usual);
+        if (!Number.isInteger(value) || value < least)
+            throw new Error(`--${option}: "${values[option]}" is not a whole number of at least ${least}`);
+
+        settings[option.replace(/-(.)/, (_, letter) => letter.toUpperCase())] = value;
+    }
+
+    return { ...settings, senders: Math.min(settings.senders, settings.members), small: Math.min(settings.small, settings.members) };
+}
+
+async function main() {
+    const { values, positionals } = parseArgs({
+        allowPositionals: true,
+        options: {
+            ...Object.fromEntries(Object.keys(numbers).map(option => [option, { type: 'string' }])),
+            program: { type: 'string', default: built },
+            'no-kill': { type: 'boolean' },
+            help: { type: 'boolean', short: 'h' },
+        },
+    });
+    if (values.help)
+        return process.stdout.write(help);
+
+    const chosen = (positionals.length > 0 ? positionals : Object.keys(cases)).map(name => [name, settingsOf(name, values)]);
+    if (!existsSync(values.program))
+        throw new Error(`${values.program} is missing.\nBuild it (dotnet build src/HyperToken.Node -c Release), or use --program.`);
+
+    for (const [name, settings] of chosen) {
+        console.log(`\n${name}: ${settings.members.toLocaleString('en')} members at three relays`);
+        const relays = await startRelays(values.program);
+        try {
+            await cases[name].run(relays, settings);
+        } catch (error) {
+            console.log(`  FAILED: ${error.message}`);
+            process.exitCode = 1;
+        }
+
+        await Room.closeAll();
+        await Promise.all(relays.map(relay => relay.stop()));
+    }
+}
+
+// Workers end by themselves when this process is gone.
+for (const event of ['uncaughtException', 'unhandledRejection', 'SIGINT', 'SIGTERM']) {
+    process.on(event, error => {
+        ServerProcess.killAll();
+        console.error(`\nrooms: ${error.message ?? error}`);
+        process.exit(1);
+    });
+}
+
+await main();
