@@ -43,12 +43,12 @@ test('a page on its way into a room does not hear those who are in none', async 
     const stranger = new WebSocket(`${relay.ready.clients}?token=${encodeURIComponent(token)}`);
     await once(stranger, 'message');
 
-    /** Holds the page's requests back until the stranger's broadcast has arrived. */
+    /** Begins in the lobby, as at a released relay, and holds the page's requests back until the stranger's broadcast has arrived. */
     class Late extends WebSocket {
         #heard = new Promise(resolve => this.on('message', text => String(text).includes('for nobody') && resolve()));
 
-        constructor(...parts) {
-            super(...parts);
+        constructor(address) {
+            super(address.replace('hypertoken-start=room', 'hypertoken-start=lobby'));
             this.once('message', () => stranger.send('{"type":"for nobody"}'));
         }
 

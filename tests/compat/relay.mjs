@@ -37,8 +37,8 @@ export async function startRelayWith({ program = hypertoken, variables }, ...opt
 
     return {
         ready,
-        async stop() {
-            child.kill('SIGTERM');
+        async stop(signal = 'SIGTERM') {
+            child.kill(signal);
             await ended;
         },
     };

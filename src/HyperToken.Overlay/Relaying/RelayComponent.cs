@@ -51,7 +51,7 @@ public sealed class RelayComponent
         var stream = new OwnStream(secrets);
         var syncs = new SyncQueue();
         _presence = new PresencePublisher(settings, _clients, stream);
-        _rooms = new RoomList(settings, _clients, _presence, Counters);
+        _rooms = new RoomList(settings, _clients, _presence, stream, Counters);
         _remoteClients = new RemoteClientList(settings, _clients, _rooms, syncs, Counters);
         _letterReceiver = new LetterReceiver(settings, _clients, _rooms, _presence, syncs, Counters);
         _relays = new RemoteRelayList(settings, _presence, _remoteClients, _letterReceiver, syncs, Counters);
@@ -304,8 +304,10 @@ public sealed class RelayComponent
     /// <summary>Tells new clients the rate limit and the TURN servers of other settings, and other relays the address.</summary>
     internal void Reload(RelaySettings settings) => (_module.Settings, _presence.Address) = (settings, settings.Address);
 
-    /// <summary>Has clients wait for their rooms until the relay knows those of its network. Call it before the first client connects.</summary>
-    internal void ExpectRelays(Instant now) => _start.BeginLearning(now);
+    /// <summary>Has clients wait for their rooms until the relay knows them. Call it before the first client connects.</summary>
+    /// <param name="now">The current time.</param>
+    /// <param name="hasNetwork">Whether the relay's peer has or seeks others. If not, others may still seek it.</param>
+    internal void Start(Instant now, bool hasNetwork) => _start.Begin(now, hasNetwork);
 
     private RelayClient CreateClient(IClientPort port)
     {

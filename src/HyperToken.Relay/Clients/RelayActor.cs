@@ -70,9 +70,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         _timer.Arm(_lookAt);
         _folder?.Load(_memory.Clock.Now);
         _relay.IsAlone = !_memory.Peer.HasLinks;
-        if (!_relay.IsAlone || _memory.Peer.Obstacle is not null)
-            _relay.ExpectRelays(_memory.Clock.Now);
-
+        _relay.Start(_memory.Clock.Now, hasNetwork: !_relay.IsAlone || _memory.Peer.Obstacle is not null);
         Context.Watch(_memory.Peer.Actor);
         _log.Info("The relay of peer {Peer} takes clients", _memory.Peer.Id.ShortId);
     }

@@ -7,7 +7,7 @@ namespace HyperToken.Overlay.Tests.Relaying;
 
 public sealed class RoomWaitTests
 {
-    private readonly RoomWait _wait = new("AAAA-AAAA", Instant.Zero);
+    private readonly RoomWait _wait = new(new RoomRequest("ROOM", IsNew: false, MayMake: false, Entry: null, Permit: null), Instant.Zero);
 
     [Fact]
     public void What_waits_has_at_most_a_mebibyte_together()

@@ -27,6 +27,9 @@ internal sealed class RoomMember(MemberState state, string address, int moduleVe
     /// <summary>When it counts as gone, if it has lost its relay.</summary>
     public Instant LeavesAt { get; set; } = Instant.Never;
 
+    /// <summary>Returns the member for another relay.</summary>
+    public ClientState ToCopy(string room) => new() { Id = address, Room = room, Module = moduleVersion, Member = state };
+
     public static long BytesOf(string me) => 3L * me.Length;
 
     /// <summary>Whether what another relay says of a member can be passed on to pages.</summary>

@@ -8,8 +8,11 @@ internal sealed class OwnStream(Func<ulong> secrets)
     private readonly ulong _id = secrets();
     private ulong _position;
 
-    /// <summary>The last place that was given out.</summary>
-    public Place End => new() { Stream = _id, Position = _position };
+    /// <summary>Whether the relay has ever had a member or state. Until then, others have nothing to copy from it.</summary>
+    public bool IsInUse { get; set; }
+
+    /// <summary>The last place that was given out, or null if the stream is not in use.</summary>
+    public Place? End => IsInUse ? new() { Stream = _id, Position = _position } : null;
 
     public Place Next() => new() { Stream = _id, Position = ++_position };
 }

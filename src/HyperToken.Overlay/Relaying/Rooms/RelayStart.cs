@@ -20,7 +20,8 @@ internal sealed class RelayStart(RelaySettings settings, RemoteRelayList relays,
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
 
     private readonly HashSet<string> _created = [];
-    private Instant? _startedAt;
+    private Instant _startedAt;
+    private Instant _foundBy;
     private Instant _heardAllAt = Instant.Never;
 
     public bool IsLearning { get; private set; }
@@ -31,9 +32,13 @@ internal sealed class RelayStart(RelaySettings settings, RemoteRelayList relays,
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
-    public void BeginLearning(Instant now)
+    public void Begin(Instant now, bool hasNetwork)
     {
-        (IsLearning, MayCopy, NextDeadline, _startedAt) = (true, false, now, now);
+        (_startedAt, _foundBy) = (now, now + FoundWithin);
+        if (!hasNetwork)
+            return;
+
+        (IsLearning, MayCopy, NextDeadline) = (true, false, now);
         rooms.DeferPosts();
     }
 
@@ -41,7 +46,6 @@ internal sealed class RelayStart(RelaySettings settings, RemoteRelayList relays,
     /// <returns>Whether it has just ended.</returns>
     public bool Advance(Instant now, bool isAlone)
     {
-        var age = now - (_startedAt ??= now);
         if (!IsLearning)
             return false;
         if (!isAlone && _heardAllAt == Instant.Never)
@@ -49,7 +53,7 @@ internal sealed class RelayStart(RelaySettings settings, RemoteRelayList relays,
 
         MayCopy |= now >= _heardAllAt && relays.All.All(relay => relay.IsKnown);
         NextDeadline = now + LookEvery;
-        if (!(MayCopy && sync.IsIdle) && age < (_heardAllAt == Instant.Never ? AloneLimit : LearningLimit))
+        if (!(MayCopy && sync.IsIdle) && now - _startedAt < (_heardAllAt == Instant.Never ? AloneLimit : LearningLimit))
             return false;
 
         (IsLearning, MayCopy, NextDeadline) = (false, true, Instant.Never);
@@ -59,7 +63,7 @@ internal sealed class RelayStart(RelaySettings settings, RemoteRelayList relays,
 
     public void NoteCreated(string code, Instant now)
     {
-        if (now < FoundBy(now) && _created.Count < MaxCreated)
+        if (now < _foundBy && _created.Count < MaxCreated)
             _created.Add(code);
     }
 
@@ -68,7 +72,5 @@ internal sealed class RelayStart(RelaySettings settings, RemoteRelayList relays,
     /// tell a restart from its first start, until they find it. Only a client that names a code from some relay suggests a restart.
     /// </summary>
     public Instant ExpectsUntil(string code, Instant now) =>
-        RoomCode.LooksCreated(code) && !_created.Contains(code) ? FoundBy(now) : now;
-
-    private Instant FoundBy(Instant now) => (_startedAt ?? now) + FoundWithin;
+        RoomCode.LooksCreated(code) && !_created.Contains(code) ? _foundBy : now;
 }

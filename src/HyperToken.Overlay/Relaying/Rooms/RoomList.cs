@@ -4,7 +4,8 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>The rooms of the network, and the lobby for clients in none. It decides which clients hear each other.</summary>
-internal sealed class RoomList(RelaySettings settings, ClientList clients, PresencePublisher presence, RelayCounters counters)
+internal sealed class RoomList(
+    RelaySettings settings, ClientList clients, PresencePublisher presence, OwnStream stream, RelayCounters counters)
 {
     /// <summary>No application asks for more, and times must not overflow.</summary>
     private const ulong MaxKeepMilliseconds = 3650UL * 24 * 60 * 60 * 1000;
@@ -124,6 +125,20 @@ internal sealed class RoomList(RelaySettings settings, ClientList clients, Prese
         Settle(room, now);
     }
 
+    /// <summary>Takes a member from another relay's copy. If no relay has named it, it is between two, and expected soon.</summary>
+    public void Expect(ClientState client, Instant now)
+    {
+        var (known, member) = (Find(client.Room), client.Member);
+        if (known?.Members.Find(member.Id) is not null || known?.Members.HasLeft(member.Id) == true
+            || CheckProfile(known, member.Id, member.Me, isOwn: false) is not null)
+            return;
+
+        var room = RoomOf(client.Room);
+        room.Members.Put(new RoomMember(member, client.Id, client.Module));
+        room.Members.Leave(member.Id, client.Id, Departure.Cut, now);
+        Settle(room, now);
+    }
+
     /// <summary>Returns why a room cannot take a member's <c>me</c>, or null if it can.</summary>
     public string? CheckProfile(Room? room, string id, string me, bool isOwn)
     {
@@ -172,6 +187,7 @@ internal sealed class RoomList(RelaySettings settings, ClientList clients, Prese
             room.EndsAt = now + TimeOf(writes.LeftMs);
         }
 
+        stream.IsInUse = true;
         Keep(room, TimeOf(writes.KeepMs), isOwn: false);
         var valid = writes.Entries.Where(RoomState.IsValid).ToArray();
         counters.Refused += writes.Entries.Count - valid.Length;
@@ -285,6 +301,7 @@ internal sealed class RoomList(RelaySettings settings, ClientList clients, Prese
     {
         var previous = room.Members.Find(member.Id)?.Address;
         room.Members.Put(member);
+        stream.IsInUse = true;
         if (previous is not null && previous != member.Address && clients.Find(previous) is { Member: not null } left && left.Room == room.Code)
         {
             Leave([left], _ => Departure.Goodbye, now);

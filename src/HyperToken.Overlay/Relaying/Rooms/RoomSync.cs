@@ -6,7 +6,7 @@ namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
 /// Copies the state of rooms from other relays, when this one is new or may have missed writes. It asks one relay at a time, for one
-/// page at a time, and only for states that differ. A relay that has just started also copies the last posts.
+/// page at a time, and only for states that differ. A relay that has just started also copies the members and the last posts.
 /// </summary>
 internal sealed class RoomSync(
     RelaySettings settings, RoomList rooms, SyncQueue queue, RelayStart start, LetterSender letters, RelayCounters counters)
@@ -100,7 +100,9 @@ internal sealed class RoomSync(
 
         var states = all.Where(room => !known.Contains(room.Fingerprint)).SelectMany(room => CopyOf(room, PageBytes, now));
         var posts = (wish.WantsHistory ? all : []).SelectMany(room => room.History.Posts.Select(post => Fit(post.ToCopy(room.Code))).ToArray());
-        var pages = Pages.Of(states.Where(Fits), PageBytes).Select(page => new SyncPage { States = { page } })
+        var members = (wish.WantsHistory ? all : []).SelectMany(room => room.Members.All.Select(each => each.ToCopy(room.Code)).ToArray());
+        var pages = Pages.Of(members.Where(Fits), PageBytes).Select(page => new SyncPage { Members = { page } })
+            .Concat(Pages.Of(states.Where(Fits), PageBytes).Select(page => new SyncPage { States = { page } }))
             .Concat(Pages.Of(posts, PageBytes).Select(page => new SyncPage { Posts = { page } }));
         asker.Copy = (number, pages.GetEnumerator());
     }
@@ -123,6 +125,8 @@ internal sealed class RoomSync(
 
     private void Take(SyncPage page, RelayTurn turn)
     {
+        foreach (var client in page.Members.Where(IsValid))
+            rooms.Expect(client, turn.Now);
         foreach (var state in page.States)
             rooms.Merge(state, turn.Now);
         foreach (var post in page.Posts)
@@ -132,6 +136,14 @@ internal sealed class RoomSync(
             (queue.Source, _hasHistory, _nextAt) = (null, true, start.IsLearning ? turn.Now : turn.Now + Pause);
         else
             Ask(new SyncMessage { WantsMore = true }, turn);
+    }
+
+    private bool IsValid(ClientState client)
+    {
+        var isValid = client.Member is { } member && RoomMember.IsValid(member) && ClientId.TryReadHome(client.Id, out _)
+            && EnvelopeFields.NormalRoomCode(client.Room) == client.Room;
+        counters.Refused += isValid ? 0 : 1;
+        return isValid;
     }
 
     private void Take(RoomBroadcast post, Instant now)

@@ -94,7 +94,7 @@ export class PeerList {
 
   /** The relay says that a member has left. The last messages of a friend may come after that, and end with its goodbye. */
   memberLeft(peer, isLost) {
-    const leave = () => peer.isHere && peer.isMember && !this.#client.kept.list.find(peer.id) && this.putToSleep(peer);
+    const leave = () => peer.link && peer.isHere && peer.isMember && !this.#client.kept.list.find(peer.id) && this.putToSleep(peer);
     if (!peer.link)
       this.part(peer);
     else if (isLost && peer.path !== "relay")

@@ -1,0 +1,257 @@
+using System.Text;
+using HyperToken.Overlay.Clients;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Overlay.Tests.Support;
+using static HyperToken.Overlay.Tests.Relaying.RelayComponentTests;
+
+namespace HyperToken.Overlay.Tests.Relaying;
+
+/// <summary>What relays keep of a room, what that costs, and where it ends.</summary>
+public sealed class KeptRoomTests
+{
+    private static readonly RoomWish Wish = new("ROOM");
+    private static readonly RoomWish Lasting = Wish with { KeepState = TimeSpan.FromMinutes(1) };
+    private static readonly RoomPermit NoLobby = new(Room: null, MayEnter: false, MayPublish: false, MayWrite: false);
+
+    private VirtualNetwork _network = null!;
+    private RelayMachine _x = null!;
+    private RelayMachine _y = null!;
+
+    public KeptRoomTests() => Start(new RoomSettings());
+
+    [Fact]
+    public void A_write_and_a_departure_cost_each_of_200_members_one_message()
+    {
+        var pages = Enumerable.Range(0, 200).Select(i => new VirtualPage(_network, i % 2 == 0 ? _x : _y, Wish)).ToArray();
+        Run(3);
+        var (sent, received) = (pages.Sum(page => page.Sent), pages.Sum(page => page.Received));
+
+        pages[0].Write("round", "2");
+        Run(1);
+        Assert.Equal((sent + 1, received + 199), (pages.Sum(page => page.Sent), pages.Sum(page => page.Received)));
+
+        pages[0].Leave();
+        Run(1);
+        Assert.Equal((sent + 1, received + (2 * 199)), (pages.Sum(page => page.Sent), pages.Sum(page => page.Received)));
+        Assert.All(pages[1..], page => Assert.Equal(("round=2", 198), (page.State, page.View.Peers.Count)));
+    }
+
+    [Fact]
+    public void A_page_that_goes_straight_into_a_room_hears_of_nobody_elsewhere()
+    {
+        var original = _x.Connect();
+        Enter(_x, new RoomWish("OTHER"));
+        var page = Enter(_x);
+        original.Say("""{"type":"for the lobby"}""");
+        _x.Connect();
+        Run(1);
+
+        Assert.Equal(2, page.Received);
+        Assert.Contains(original.Take(), notice => notice.Contains(page.Id));
+    }
+
+    [Fact]
+    public void Plain_clients_and_members_hear_each_other()
+    {
+        var (page, original) = (Enter(_x), _y.Connect());
+        original.Take();
+        original.Say("""{"type":"room:join","roomCode":"room"}""");
+        original.Say("""{"type":"number","payload":7}""");
+        page.Broadcast();
+        Run(1);
+
+        Assert.Equal([7], page.Heard[original.Id]);
+        Assert.Equal([$"joined {original.Id}"], page.Events);
+        Assert.Equal($$"""{"type":"number","payload":1,"fromPeerId":"{{page.Id}}"}""", original.Take()[^1]);
+    }
+
+    [Fact]
+    public void A_member_that_does_not_come_back_leaves_and_is_the_youngest_when_it_does()
+    {
+        var (first, second) = (Enter(_x), Enter(_y));
+        second.Events.Clear();
+        _network.Kill(_x);
+        first.Break();
+        second.Broadcast();
+        Run(12);
+        Assert.Equal([$"left {first.Id}"], second.Events);
+
+        first.Connect(_y);
+        Run(1);
+        Assert.Equal([1], first.Heard[second.Id]);
+        Assert.Equal((second.Id, second.Id), (first.View.Host, second.View.Host));
+    }
+
+    [Fact]
+    public void A_member_is_told_how_much_the_history_no_longer_has()
+    {
+        Start(new RoomSettings { HistoryBytes = 2000 });
+        var (speaker, sleeper) = (Enter(_x), Enter(_y));
+        speaker.Broadcast();
+        Run(1);
+        sleeper.Events.Clear();
+        sleeper.Break(isNoticed: true);
+        for (var i = 0; i < 10; i++)
+            speaker.Broadcast();
+
+        Run(1);
+        sleeper.Connect(_x);
+        Run(1);
+
+        Assert.Equal(["missed 7"], sleeper.Events);
+        Assert.Equal([1, 9, 10, 11], sleeper.Heard[speaker.Id]);
+    }
+
+    [Fact]
+    public void State_ends_with_the_last_member_or_after_the_time_that_one_has_asked_for()
+    {
+        WriteAndLeave(Wish);
+        Assert.Equal("", Visit(_y));
+
+        WriteAndLeave(Lasting);
+        Run(50);
+        var late = _network.Start(2);
+        late.Component.Start(_network.Now, hasNetwork: true);
+        Assert.Equal("score=41", Visit(late));
+
+        Run(61);
+        Assert.All(_network.Relays, relay => Assert.Equal((0, 0L), (relay.Component.Rooms.All.Count, relay.Component.Rooms.Budget.Bytes)));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void All_relays_have_the_same_state_if_one_enters_just_as_the_last_leaves(bool entersFirst)
+    {
+        var z = _network.Start(2);
+        var last = Enter(_x);
+        last.Write("score", "41");
+        Run(3);
+
+        var newcomer = entersFirst ? new VirtualPage(_network, _y, Wish) : null;
+        _network.RunFor(TimeSpan.FromMilliseconds(entersFirst ? 21 : 0));
+        last.Leave();
+        _network.RunFor(TimeSpan.FromMilliseconds(30));
+        newcomer ??= new VirtualPage(_network, _y, Wish);
+        Run(3);
+
+        Assert.All([_x, _y, z], relay => Assert.Equal(newcomer.State, Visit(relay)));
+    }
+
+    [Fact]
+    public void Pages_and_writes_beyond_a_limit_are_refused_with_the_reason()
+    {
+        Start(new RoomSettings { MaxMembers = 2, MaxProfileBytes = 10, MaxBytes = 10_000, MaxKeepState = TimeSpan.FromSeconds(1) });
+        var page = Enter(_x);
+        Assert.Equal(["refused: The room has no space left for this 'me'"], Enter(_x, Wish with { Me = "12345678901" }).Events);
+        Assert.Equal(["refused: The relay keeps a room's state for at most 1000 ms"], Enter(_x, Lasting).Events);
+
+        page.Write("map", "1");
+        page.Write("map", new string('2', 10_000));
+        Run(1);
+        Assert.Equal(["failed: The state is too large for the room, or for the relay's memory."], page.Events);
+        Assert.Equal(("map=1", "map=1"), (page.State, Enter(_y).State));
+        Assert.Equal(["refused: The room is full"], Enter(_x).Events);
+        Assert.Equal(4, _x.Component.Counters.OverLimit);
+    }
+
+    [Fact]
+    public void A_client_does_only_what_its_permit_allows_and_has_the_user_that_its_relay_names()
+    {
+        var writer = EnterAs("ann", _x, new RoomPermit("ROOM", MayEnter: true, MayPublish: true, MayWrite: true));
+        var reader = EnterAs("ben", _y, new RoomPermit("ROOM", MayEnter: true, MayPublish: false, MayWrite: false));
+        var stranger = EnterAs("eve", _y, NoLobby with { Room = "ROOM" });
+        var elsewhere = Enter(_y, new RoomWish("OTHER"));
+
+        reader.Broadcast();
+        reader.Write("score", "99");
+        stranger.Client.SendTo(writer.Id, "number", "1"u8);
+        elsewhere.Client.SendTo(writer.Id, "number", "1"u8);
+        writer.Client.SendTo(reader.Id, "number", "5"u8);
+        Run(1);
+
+        Assert.Equal(["refused: This client may not enter the room"], stranger.Events);
+        Assert.Equal(["failed: This client may not broadcast here.", "failed: This client may not write here."], reader.Events[1..]);
+        Assert.Equal(("", "", "ben"), (writer.State, reader.State, writer.View.Peers.Single().Value.User));
+        Assert.Empty(writer.Heard);
+        Assert.Equal([5], reader.Heard[writer.Id]);
+    }
+
+    [Theory]
+    [InlineData("""{"type":"room:join","roomCode":"ROOM","member":{"id":"VICTIM","key":"guess","entry":9,"stay":1}}""", "refused: The key")]
+    [InlineData("""{"type":"room:join","roomCode":"ROOM","member":{"id":7}}""", "refused: The relay does not understand")]
+    [InlineData("""{"type":"room:write","entries":[["key",1,"{no json"]]}""", "failed: A value is no JSON")]
+    [InlineData("""{"type":"room:write","entries":[["key",1e300,"1"]]}""", "failed: A value is no JSON, or a stamp")]
+    [InlineData("""{"type":"room:write","entries":[["key"]]}""", "failed: The relay does not understand")]
+    [InlineData("""{"type":"room:me","rank":"first"}""", "failed: The relay does not understand")]
+    public void A_wrong_request_costs_only_its_sender(string request, string answer)
+    {
+        var (victim, sender) = (Enter(_x), Enter(_y));
+        victim.Events.Clear();
+        sender.Send(Encoding.UTF8.GetBytes(request.Replace("VICTIM", victim.Id)));
+        Run(1);
+
+        Assert.StartsWith(answer, sender.Events[^1]);
+        Assert.Empty(victim.Events);
+        Assert.Equal("", victim.State);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void An_original_client_gets_back_into_its_room_at_a_relay_that_has_just_started(bool knowsOthers)
+    {
+        var member = _x.Connect();
+        member.Say("""{"type":"room:create"}""");
+        var code = member.Client.Room!;
+        var restarted = _network.Start(2);
+        restarted.Component.Start(_network.Now, knowsOthers);
+        var client = restarted.Connect();
+        client.Say($$"""{"type":"room:join","roomCode":"{{code}}"}""");
+        Run(3);
+
+        Assert.Equal([Joined(member), $$"""{"type":"room:joined","roomCode":"{{code}}"}"""], client.Take()[^2..]);
+    }
+
+    private void Start(RoomSettings rooms)
+    {
+        _network = VirtualNetwork.ForRelays(settings: new RelaySettings { Rooms = rooms });
+        (_x, _y) = (_network.Start(0), _network.Start(1));
+        Run(2);
+    }
+
+    private void Run(int seconds) => _network.RunFor(TimeSpan.FromSeconds(seconds));
+
+    private VirtualPage Enter(RelayMachine relay, RoomWish? wish = null)
+    {
+        var page = new VirtualPage(_network, relay, wish ?? Wish);
+        Run(1);
+        return page;
+    }
+
+    private VirtualPage EnterAs(string user, RelayMachine relay, RoomPermit permit)
+    {
+        var page = new VirtualPage(_network, relay, Wish, new ClientTraits { User = user, Lobby = NoLobby }) { Permit = permit };
+        Run(1);
+        return page;
+    }
+
+    private void WriteAndLeave(RoomWish wish)
+    {
+        var page = Enter(_x, wish);
+        page.Write("score", "41");
+        Run(1);
+        page.Leave();
+        Run(1);
+    }
+
+    /// <summary>Returns the state that a newcomer finds.</summary>
+    private string Visit(RelayMachine relay)
+    {
+        var page = new VirtualPage(_network, relay, Wish);
+        _network.RunUntil(() => page.FirstState is not null);
+        page.Leave();
+        Run(1);
+        return page.FirstState!;
+    }
+}

@@ -1,0 +1,134 @@
+using System.Text;
+using System.Text.Json;
+using HyperToken.Overlay.Clients;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Overlay.Tests.Support;
+
+namespace HyperToken.Overlay.Tests.Relaying;
+
+/// <summary>A member of a room in virtual time. What is on its connection takes time, and is lost when that breaks.</summary>
+internal sealed class VirtualPage : IRoomClientOutput
+{
+    private readonly VirtualNetwork _network;
+    private Connection? _connection;
+
+    public VirtualPage(VirtualNetwork network, RelayMachine relay, RoomWish wish, ClientTraits? traits = null)
+    {
+        _network = network;
+        Client = new RoomClient(wish, this, network.Random.NextBits);
+        Traits = (traits ?? new ClientTraits()) with { CanBeMember = true, SkipsLobby = true };
+        Connect(relay);
+    }
+
+    public RoomClient Client { get; }
+
+    public string Id => Client.Id;
+
+    public RoomView View => Client.View;
+
+    public ClientTraits Traits { get; }
+
+    /// <summary>The application's answer to each request for a room.</summary>
+    public RoomPermit? Permit { get; init; }
+
+    public RelayMachine? Relay => _connection?.Relay;
+
+    /// <summary>The payloads that it has heard, by their senders.</summary>
+    public Dictionary<string, List<int>> Heard { get; } = [];
+
+    /// <summary>Who has joined, changed and left, what it has missed, and what was refused.</summary>
+    public List<string> Events { get; } = [];
+
+    /// <summary>The state when it first entered.</summary>
+    public string? FirstState { get; private set; }
+
+    public int Sent { get; private set; }
+
+    public int Received { get; private set; }
+
+    public int Broadcasts { get; private set; }
+
+    public string State => string.Join(' ', View.State.Entries.Where(each => each.Value != "").Select(each => $"{each.Key}={each.Value}").Order());
+
+    public void Connect(RelayMachine relay) => _connection = new Connection(this, relay);
+
+    /// <summary>The connection breaks. Its relay may notice that.</summary>
+    public void Break(bool isNoticed = false)
+    {
+        if (isNoticed)
+            _connection!.Relay.Component.Disconnect(_connection.Client, _network.Now);
+
+        _connection = null;
+        Client.Disconnect();
+    }
+
+    public void Leave()
+    {
+        _connection!.Client.Departure = Departure.Goodbye;
+        Break(isNoticed: true);
+    }
+
+    public void Broadcast() => Client.Broadcast("number", Encoding.UTF8.GetBytes($"{++Broadcasts}"), _network.Now);
+
+    public void Write(string key, string value) => Assert.True(Client.TryWrite(key, value, _network.Now.ToDate(DateTimeOffset.UnixEpoch)));
+
+    public void Send(ReadOnlyMemory<byte> message)
+    {
+        Sent++;
+        Assert.Null(ClientMessage.TryRead(message, int.MaxValue, hasModule: true, out var read));
+        _connection!.Carry(Permit is null ? read! : read!.With(Permit));
+    }
+
+    void IRoomClientOutput.Entered() => FirstState ??= State;
+
+    void IRoomClientOutput.Refused(string reason) => Events.Add($"refused: {reason}");
+
+    void IRoomClientOutput.Failed(string reason) => Events.Add($"failed: {reason}");
+
+    void IRoomClientOutput.Heard(string from, string? user, string type, JsonElement payload, bool isBroadcast) =>
+        (Heard.GetValueOrDefault(from) ?? (Heard[from] = [])).Add(payload.GetInt32());
+
+    void IRoomClientOutput.Missed(string from, ulong count) => Events.Add($"missed {count}");
+
+    void IRoomClientOutput.PeerChanged(KnownPeer? before, KnownPeer? now) =>
+        Events.Add(now is null ? $"left {before!.Id}" : $"{(before is null ? "joined" : "changed")} {now.Id}");
+
+    void IRoomClientOutput.StateChanged(string key, string value, string? from, string? user)
+    {
+    }
+
+    private sealed class Connection : IClientPort, IClientTraits
+    {
+        private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(10);
+
+        private readonly VirtualPage _page;
+
+        public Connection(VirtualPage page, RelayMachine relay)
+        {
+            (_page, Relay) = (page, relay);
+            Client = relay.Component.Connect(this, relay.Now);
+        }
+
+        public RelayMachine Relay { get; }
+
+        public RelayClient Client { get; }
+
+        public int ModuleVersion => 2;
+
+        public ClientTraits Traits => _page.Traits;
+
+        public void Carry(ClientMessage message) => Later(() => Relay.Component.Receive(Client, message, Relay.Now, Relay));
+
+        public void Send(ReadOnlyMemory<byte> message, MessageFormat format, Urgency urgency) => Later(() =>
+        {
+            _page.Received++;
+            _page.Client.Receive(message, Relay.Now);
+        });
+
+        private void Later(Action arrive) => _page._network.After(Delay, () =>
+        {
+            if (_page._connection == this && _page._network.Polled.Contains(Relay))
+                arrive();
+        });
+    }
+}

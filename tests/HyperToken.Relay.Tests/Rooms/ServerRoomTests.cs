@@ -1,0 +1,125 @@
+using System.Collections.Concurrent;
+using Akka.Actor;
+using HyperToken.Relay.Clients;
+using HyperToken.Relay.Rooms;
+using HyperToken.Relay.Tests.Clients;
+using HyperToken.Relay.Tests.Overlay;
+
+namespace HyperToken.Relay.Tests.Rooms;
+
+/// <summary>Server code in the rooms of pages.</summary>
+public sealed class ServerRoomTests
+{
+    private readonly ConcurrentQueue<RoomEvent> _events = new();
+
+    private RoomOptions Recording => new() { Handler = happened => Task.Run(() => _events.Enqueue(happened)) };
+
+    private IEnumerable<int> Numbers => _events.OfType<RoomEvent.Message>().Select(message => message.Payload.GetInt32());
+
+    [Fact]
+    public async Task A_node_without_a_relay_hears_the_room_and_shares_its_state()
+    {
+        await using var relay = await TestRelay.StartAsync(TestRelay.Lenient);
+        await using var first = await relay.Peer.JoinRoomAsync("game2345", new RoomOptions { Me = new { Name = "Referee" }, User = "server" });
+        await first.SetAsync("score", 41);
+        await using var node = await NetworkPeer.StartAsync();
+        await node.Peer.JoinAsync(await node.Peer.IntroduceAsync(relay.Peer.Contact.Address));
+        await using var second = await node.Peer.JoinRoomAsync("GAME-2345", Recording);
+        using var client = await relay.ConnectAsync();
+        await client.SendAsync("""{"type":"room:join","roomCode":"GAME-2345"}""");
+        await client.ReadUntilAsync("room:joined");
+
+        await client.SendAsync("""{"type":"move","payload":7}""");
+        await Patience.UntilAsync(() => Numbers.Any() && second.Get<int>("score") == 41, "the node has the move and the score");
+        await second.BroadcastAsync("tick", new { RoundNumber = 2 });
+
+        Assert.Equal($$"""{"type":"tick","payload":{"roundNumber":2},"fromPeerId":"{{second.Id}}"}""", await client.ReadUntilAsync("tick"));
+        var referee = second.Peers.Single(peer => peer.Id == first.Id);
+        Assert.Equal(("server", "Referee", 3), (referee.User, referee.Me.GetProperty("name").GetString(), second.Peers.Count + 1));
+    }
+
+    [Fact]
+    public async Task A_handler_that_fails_or_falls_behind_still_gets_everything_once()
+    {
+        await using var relay = await TestRelay.StartAsync(TestRelay.Lenient with { QueueBytes = 128 << 10 });
+        var mayGoOn = new TaskCompletionSource();
+        await using var slow = await relay.Peer.JoinRoomAsync("room", new RoomOptions
+        {
+            Handler = async happened =>
+            {
+                await mayGoOn.Task;
+                _events.Enqueue(happened);
+                throw new InvalidOperationException("The handler fails.");
+            },
+        });
+        await using var speaker = await relay.Peer.JoinRoomAsync("room");
+        for (var number = 0; number < 2000; number++)
+            await speaker.BroadcastAsync("number", number);
+
+        await Patience.UntilAsync(() => relay.Counters.Closed(CloseReason.TooSlow) > 0, "the relay gives up the slow member");
+        mayGoOn.SetResult();
+
+        await Patience.UntilAsync(() => Numbers.Contains(1999), "it has the last");
+        Assert.Equal(Enumerable.Range(0, 2000), Numbers);
+    }
+
+    [Fact]
+    public async Task Members_and_their_state_outlast_the_relay()
+    {
+        await using var relay = await TestRelay.StartAsync(TestRelay.Lenient);
+        await using var room = await relay.Peer.JoinRoomAsync("room");
+        await room.SetAsync("score", 41);
+        var id = room.Id;
+
+        relay.Relay.Actor.Tell(PoisonPill.Instance);
+        await Patience.UntilAsync(() => relay.Relay.Stopped.IsCancellationRequested, "the relay has stopped");
+        await using var newcomer = await relay.Peer.JoinRoomAsync("room");
+
+        await Patience.UntilAsync(() => newcomer.Get<int>("score") == 41, "the state is back");
+        Assert.Equal(id, Assert.Single(newcomer.Peers).Id);
+    }
+
+    [Fact]
+    public async Task State_that_is_kept_survives_a_restart_and_a_damaged_file_beside_it()
+    {
+        var folder = Directory.CreateTempSubdirectory();
+        var settings = TestRelay.Lenient with { RoomFolder = folder.FullName };
+        await using (var before = await TestRelay.StartAsync(settings))
+        {
+            await using var kept = await before.Peer.JoinRoomAsync("Doc 17", new() { IsExact = true, KeepState = TimeSpan.FromHours(1) });
+            await using var other = await before.Peer.JoinRoomAsync("other");
+            await Task.WhenAll(kept.SetAsync("title", "Plan"), other.SetAsync("title", "Gone"));
+        }
+
+        var file = Assert.Single(folder.GetFiles());
+        await File.WriteAllBytesAsync(Path.Combine(folder.FullName, "cut.room"), (await File.ReadAllBytesAsync(file.FullName))[..^1]);
+        await using (var after = await TestRelay.StartAsync(settings))
+        {
+            await using var kept = await after.Peer.JoinRoomAsync("Doc 17", new() { IsExact = true });
+            await using var other = await after.Peer.JoinRoomAsync("other");
+            Assert.Equal(("Plan", null), (kept.Get<string>("title"), other.Get<string>("title")));
+        }
+
+        folder.Delete(recursive: true);
+    }
+
+    [Fact]
+    public async Task The_application_decides_who_enters_and_a_failure_lets_nobody_in()
+    {
+        await using var relay = await TestRelay.StartAsync(TestRelay.Lenient with
+        {
+            Authorize = request => request.Is("broken") ? throw new InvalidOperationException("The database is down.")
+                : new(request.Is("stage") ? RoomAccess.Read : RoomAccess.None),
+        });
+        await using var stage = await relay.Peer.JoinRoomAsync("stage");
+        await using var broken = await relay.Peer.JoinRoomAsync("broken");
+        using var client = await relay.ConnectAsync();
+
+        await client.SendAsync("""{"type":"room:join","roomCode":"broken"}""");
+        Assert.Contains("may not enter", await client.ReadTextAsync());
+        await client.SendAsync("""{"type":"room:join","roomCode":"stage"}""");
+        await client.ReadUntilAsync("room:joined");
+        await client.SendAsync("""{"type":"boo"}""");
+        Assert.Contains("may not broadcast", await client.ReadTextAsync());
+    }
+}
