@@ -19,6 +19,12 @@ public sealed class StatusPageTests(Browser browser) : PageTests(browser), IDisp
         await ShowsAsync("#cluster td:visible", "127.0.0.1:4053 (this node)", "up, leader", "yes", "<b>web</b>");
         await ShowsAsync("#peers td:first-child", "north");
 
+        // Pages choose the codes of their rooms.
+        var member = await Browser.OpenAsync(Relays[0], "/hypertoken.js");
+        await member.EvaluateAsync("import('/hypertoken.js').then(({ HyperToken }) => new HyperToken(undefined, { room: '<B>' }).ready)");
+        await ShowsAsync("#rooms td:nth-child(-n+3)", "<B>", "1", "1");
+        await ShowsAsync("#clients td:last-child", "<B>");
+
         Task ShowsAsync(string cells, params string[] texts) => Patience.UntilAsync(
             async () => (await page.Locator(cells).AllTextContentsAsync()).SequenceEqual(texts), () => $"the page does not show {string.Join(" | ", texts)}");
     }

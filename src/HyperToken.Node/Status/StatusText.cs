@@ -12,7 +12,10 @@ internal static class StatusText
     private const int MaxTopics = 20, MaxNames = 10;
     private static readonly string[] TopicColumns = ["topic", "on", "subscribers"];
     private static readonly string[] Columns = ["name", "role", "version", "up", "answer", "clients", "links", "sent", "delivered", "copies", "repaired", "dropped", "memory", "encryption"];
-    private static readonly string[] ClientColumns = ["client", "from", "since", "sends/s", "has sent", "gets/s", "has got", "waiting", "dropped"];
+    private static readonly string[] ClientColumns =
+        ["client", "from", "since", "sends/s", "has sent", "gets/s", "has got", "waiting", "dropped", "room"];
+
+    private static readonly string[] RoomColumns = ["room", "members", "here", "state", "kept for"];
     private static readonly string[] UnattendedColumns = ["unattended", "topic", "behind", "delay", "failing", "parked"];
 
     private static readonly string[] SubscriptionColumns =
@@ -38,9 +41,18 @@ internal static class StatusText
     /// <param name="answer">A <see cref="ClientsView"/>.</param>
     public static IEnumerable<string> OfClients(JsonElement answer)
     {
-        var (count, clients) = answer.Deserialize<ClientsView>(JsonSerializerOptions.Web)!;
+        var view = answer.Deserialize<ClientsView>(JsonSerializerOptions.Web)!;
+        var (count, clients) = view;
         var summary = Figure.Count(count, "client") + (count > clients.Count ? $", of which these {clients.Count} are the busiest" : count > 1 ? ", the busiest first" : "");
-        return count == 0 ? [summary] : [summary, "", .. Table([ClientColumns, .. clients.Select(Row)], words: 2)];
+        IEnumerable<string> table = count == 0 ? [] : ["", .. Table([ClientColumns, .. clients.Select(Row)], words: 2)];
+        return [summary, .. table, .. Rooms(view)];
+    }
+
+    private static IEnumerable<string> Rooms(ClientsView view)
+    {
+        var summary = $"{Figure.Count(view.RoomCount, "room")} at all relays"
+            + (view.RoomCount > view.Rooms.Count ? $", of which these {view.Rooms.Count} are the largest" : "");
+        return view.RoomCount == 0 ? [] : ["", summary, "", .. Table([RoomColumns, .. view.Rooms.Select(Row)], words: 1)];
     }
 
     private static IEnumerable<string> Absent(NetworkView network)
@@ -154,6 +166,16 @@ internal static class StatusText
         Figure.Bytes(client.SentBytes),
         Figure.Bytes(client.WaitingBytes),
         Text($"{client.Dropped}"),
+        Printable.Of(client.Room ?? Figure.None),
+    ];
+
+    private static string[] Row(RoomLine room) =>
+    [
+        Printable.Of(room.Code),
+        Text($"{room.Members}"),
+        Text($"{room.Here}"),
+        Figure.Bytes(room.StateCharacters),
+        room.KeepStateMs > 0 ? Span(TimeSpan.FromMilliseconds(room.KeepStateMs)) : Figure.None,
     ];
 
     private static string Encryption(NodeView node) => node.Encryption.Count switch

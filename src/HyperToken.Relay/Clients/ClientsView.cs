@@ -1,4 +1,5 @@
 using HyperToken.Overlay;
+using HyperToken.Overlay.Relaying;
 
 namespace HyperToken.Relay.Clients;
 
@@ -9,23 +10,52 @@ internal sealed record ClientsView(int Count, IReadOnlyList<ClientView> Clients)
 {
     private const int MaxListed = 100;
 
-    public static ClientsView Of(IEnumerable<ClientConnection> connections, Instant now)
+    /// <summary>The number of rooms in the whole network.</summary>
+    public int RoomCount { get; init; }
+
+    /// <summary>The largest of them.</summary>
+    public IReadOnlyList<RoomLine> Rooms { get; init; } = [];
+
+    public static ClientsView Of(IEnumerable<ClientConnection> connections, IReadOnlyCollection<Room> rooms, Instant now)
     {
         var open = connections.Where(each => each.Client is not null).ToArray();
-        return new ClientsView(open.Length, [.. open.OrderByDescending(each => each.WaitingBytes + each.Traffic.Rates.Bytes).Take(MaxListed).Select(each => ClientView.Of(each, now))]);
+        var busiest = open.OrderByDescending(each => each.WaitingBytes + each.Traffic.Rates.Bytes).Take(MaxListed);
+        return new ClientsView(open.Length, [.. busiest.Select(each => ClientView.Of(each, now))])
+        {
+            RoomCount = rooms.Count,
+            Rooms = [.. rooms.OrderByDescending(room => room.Size).Take(MaxListed).Select(RoomLine.Of)],
+        };
     }
 }
 
-/// <summary>Shows one client. <i>Received</i> and <i>sent</i> are meant from the relay's side. Its room stays out, because the code lets anybody in.</summary>
+/// <summary>Shows one room.</summary>
+/// <param name="Code">Its code.</param>
+/// <param name="Members">Its clients at all relays.</param>
+/// <param name="Here">Those at this relay.</param>
+/// <param name="StateCharacters">The length of its state.</param>
+/// <param name="KeepStateMs">For how long the state outlives the last member.</param>
+internal sealed record RoomLine(string Code, int Members, int Here, long StateCharacters, double KeepStateMs)
+{
+    public static RoomLine Of(Room room) =>
+        new(room.Code, room.Size, room.Plain.Count + room.News.Listeners, room.State.Characters, room.KeepState.TotalMilliseconds);
+}
+
+/// <summary>Shows one client. <i>Received</i> and <i>sent</i> are meant from the relay's side.</summary>
 internal sealed record ClientView(
     string Id, string Address, double ConnectedMs, long Received, long ReceivedBytes, double ReceivedPerSecond, long Sent, long SentBytes, double SentPerSecond, long WaitingBytes, long Dropped)
 {
+    /// <summary>The code of its room, or null.</summary>
+    public string? Room { get; init; }
+
     public static ClientView Of(ClientConnection connection, Instant now)
     {
         var traffic = connection.Traffic;
         return new ClientView(
             connection.Client!.Id, $"{connection.Address}", Math.Round((now - traffic.Since).TotalMilliseconds),
             traffic.Received, traffic.ReceivedBytes, Math.Round(traffic.Rates.Received, 1),
-            traffic.Sent, traffic.SentBytes, Math.Round(traffic.Rates.Sent, 1), connection.WaitingBytes, connection.Dropped);
+            traffic.Sent, traffic.SentBytes, Math.Round(traffic.Rates.Sent, 1), connection.WaitingBytes, connection.Dropped)
+        {
+            Room = connection.Client.Room,
+        };
     }
 }

@@ -156,7 +156,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 LookAround();
                 break;
             case ListClients:
-                Sender.Tell(ClientsView.Of(_connections, _now));
+                Sender.Tell(ClientsView.Of(_connections, _relay.Rooms.All, _now));
                 break;
             case Reloaded:
                 _relay.Reload(CoreSettings);
