@@ -22,7 +22,8 @@ public static class RelayMiddleware
     /// <param name="application">The application. Its services have the <see cref="ActorSystem"/>, as with Akka.Hosting.</param>
     /// <param name="path">Where clients connect.</param>
     /// <param name="settings">Limits for clients, and how the relay works. By default, those of the actor system's configuration (<c>hypertoken.relay</c>).</param>
-    public static IApplicationBuilder UseHyperTokenRelay(this IApplicationBuilder application, string path = "/relay", ClientSettings? settings = null) =>
+    public static IApplicationBuilder UseHyperTokenRelay(
+        this IApplicationBuilder application, string path = "/relay", ClientSettings? settings = null) =>
         Use(application, path, config => settings ?? ClientSettings.Create(config));
 
     /// <summary>

@@ -57,7 +57,8 @@ internal sealed class JwtAccess(string keyFile, string? issuer, string? audience
             .Where(claim => claim.Type == (token.TryGetPayloadValue<object>(right, out _) ? right : Enter))
             .Select(claim => new Claim(right, claim.Value));
 
-        Claim[] claims = [.. token.Claims.Where(claim => claim.Type == "sub"), .. RoomsFor(Enter), .. RoomsFor(Publish), .. RoomsFor(Write)];
+        Claim[] claims =
+            [.. token.Claims.Where(claim => claim.Type == "sub"), .. RoomsFor(Enter), .. RoomsFor(Publish), .. RoomsFor(Write)];
         return new ClaimsPrincipal(new ClaimsIdentity(claims, authenticationType: "JWT"));
     }
 
@@ -93,7 +94,9 @@ internal sealed class JwtAccess(string keyFile, string? issuer, string? audience
                 keys.Add(PublicKeyOf(rest[found.Location].ToString()));
 
             // A public key must never serve as a secret, even if it is damaged.
-            return keys.Count > 0 ? keys : text.Contains("-----", StringComparison.Ordinal) ? throw new CryptographicException() : ReadSecrets();
+            return keys.Count > 0
+                ? keys
+                : text.Contains("-----", StringComparison.Ordinal) ? throw new CryptographicException() : ReadSecrets();
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
@@ -101,7 +104,8 @@ internal sealed class JwtAccess(string keyFile, string? issuer, string? audience
         }
         catch (Exception wrong) when (wrong is CryptographicException or ArgumentException)
         {
-            throw new UsageException($"{KeyOption} {keyFile} has no public key for RSA or ECDSA. Make one with: openssl pkey -in KEY -pubout");
+            throw new UsageException(
+                $"{KeyOption} {keyFile} has no public key for RSA or ECDSA. Make one with: openssl pkey -in KEY -pubout");
         }
     }
 
@@ -110,6 +114,7 @@ internal sealed class JwtAccess(string keyFile, string? issuer, string? audience
         var secrets = SecretFile.Read(KeyOption, keyFile, SettingsReader.MaxSecrets);
         return secrets.All(secret => secret.Length >= MinSecretLength)
             ? [.. secrets.Select(secret => new SymmetricSecurityKey(Encoding.ASCII.GetBytes(secret)))]
-            : throw new UsageException($"{KeyOption} {keyFile} has a secret of under {MinSecretLength} characters. Make one with: openssl rand -hex 32");
+            : throw new UsageException(
+                $"{KeyOption} {keyFile} has a secret of under {MinSecretLength} characters. Make one with: openssl rand -hex 32");
     }
 }

@@ -74,7 +74,8 @@ internal sealed class RelayCommand
             if (result.GetValue(relay._certificateKey) is not null && result.GetValue(relay._certificate) is null)
                 result.AddError("--certificate-key makes no sense without --certificate FILE");
         });
-        Option[] own = [relay._rateLimit, relay._certificate, relay._certificateKey, relay._clientToken, relay._turnSecret, relay._roomFolder];
+        Option[] own =
+            [relay._rateLimit, relay._certificate, relay._certificateKey, relay._clientToken, relay._turnSecret, relay._roomFolder];
         relay._network.AddTo(command, [.. own, .. relay._jwt.All]);
         command.SetAction(relay.RunAsync);
         command.Options.Add(new HelpOption { Action = new VerbHelp(RelayHelp.Text) });

@@ -17,7 +17,7 @@ export interface Options<Me = any> {
     /** Who this client is, such as `{ name, color }`: at most 16,384 characters of JSON. The others get it with `joined`. */
     me?: Me;
 
-    /** False spares the client the list of the others, in rooms of thousands: `peers` is empty, and `memberCount` is all that it learns. */
+    /** False suits rooms of thousands: `peers` is then empty, and `memberCount` is all that the client learns of the others. */
     memberList?: boolean;
 
     /** For how many milliseconds the relays keep the room's state after the last member has left. By default they allow a day. */

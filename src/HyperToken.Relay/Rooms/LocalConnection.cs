@@ -46,7 +46,9 @@ internal sealed class LocalConnection : IClientPort, IClientTraits
         }
     }
 
-    /// <summary>Gives the relay a message. The task ends when the relay has handled it and has room for more, or the connection ends.</summary>
+    /// <summary>
+    /// Gives the relay a message. The task ends when the relay has handled it and has room for more, or the connection ends.
+    /// </summary>
     public Task SayAsync(ReadOnlyMemory<byte> json)
     {
         if (ClientMessage.TryRead(json, json.Length, hasModule: true, out var message) is { } error)

@@ -46,7 +46,9 @@ public sealed class RoomAccessRequest(HttpContext http, string? code)
     /// </summary>
     public string? Code => code;
 
-    /// <summary>The page's <c>exactRoom</c>, if it has named one. A client can hide the name, so forbid rooms with <see cref="Is"/>.</summary>
+    /// <summary>
+    /// The page's <c>exactRoom</c>, if it has named one. A client can hide the name, so forbid rooms with <see cref="Is"/>.
+    /// </summary>
     public string? ExactName { get; init; }
 
     /// <summary>Whether the client has called <c>createRoom</c>. The relay has then drawn the code.</summary>

@@ -19,7 +19,7 @@ public abstract record RoomEvent(ServerRoom Room) : INoSerializationVerification
     /// <param name="User">The sender's user, or null.</param>
     /// <param name="Type">The kind of message.</param>
     /// <param name="Payload">The content. Nobody has checked it.</param>
-    /// <param name="IsBroadcast">Whether it was for everybody. Any member may send to single members, also one that may not publish.</param>
+    /// <param name="IsBroadcast">Whether it was for everybody. A member that may not publish can still send to one.</param>
     public sealed record Message(ServerRoom Room, string From, string? User, string Type, JsonElement Payload, bool IsBroadcast)
         : RoomEvent(Room);
 
@@ -46,7 +46,9 @@ public abstract record RoomEvent(ServerRoom Room) : INoSerializationVerification
     /// <param name="User">The writer's user, or null.</param>
     public sealed record StateChanged(ServerRoom Room, string Key, JsonElement? Value, string? From, string? User) : RoomEvent(Room);
 
-    /// <summary>Broadcasts are lost for good, for example because the handler was too slow for longer than the relay's history lasts.</summary>
+    /// <summary>
+    /// Broadcasts are lost for good, for example because the handler was too slow for longer than the relay's history lasts.
+    /// </summary>
     /// <param name="Room">The room.</param>
     /// <param name="From">The sender's id.</param>
     /// <param name="Count">How many, at least.</param>

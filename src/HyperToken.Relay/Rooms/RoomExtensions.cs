@@ -29,9 +29,11 @@ public static class RoomExtensions
             $"The code of a room can have {EnvelopeFields.MaxRoomCodeLength} characters. With IsExact it can have more.", nameof(room));
         var me = JsonSerializer.Serialize(options.Me, options.Json);
         if (me.Length > MemberMessage.MaxMe || options.User?.Length > RoomMember.MaxUser)
-            throw new ArgumentException($"Me can have {MemberMessage.MaxMe} characters of JSON, and User {RoomMember.MaxUser}.", nameof(options));
+            throw new ArgumentException(
+                $"Me can have {MemberMessage.MaxMe} characters of JSON, and User {RoomMember.MaxUser}.", nameof(options));
 
-        var joined = new ServerRoom(peer, new RoomWish(code) { Me = me, WantsList = options.HasMemberList, KeepState = options.KeepState }, options);
+        var joined = new ServerRoom(
+            peer, new RoomWish(code) { Me = me, WantsList = options.HasMemberList, KeepState = options.KeepState }, options);
         await joined.Session.EnterAsync().ConfigureAwait(false);
         return joined;
     }

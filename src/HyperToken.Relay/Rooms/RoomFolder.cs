@@ -30,7 +30,9 @@ internal sealed class RoomFolder(string path, RoomList rooms, ILoggingAdapter lo
             Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
     }
 
-    /// <summary>Gives the relay the stored rooms. Their time begins anew, because no clock can tell for how long the relay was down.</summary>
+    /// <summary>
+    /// Gives the relay the stored rooms. Their time begins anew, because no clock can tell for how long the relay was down.
+    /// </summary>
     public void Load(Instant now)
     {
         foreach (var file in Directory.EnumerateFiles(path, "*" + Extension))
@@ -104,7 +106,8 @@ internal sealed class RoomFolder(string path, RoomList rooms, ILoggingAdapter lo
         var failed = new List<string>();
         foreach (var (code, copy) in copies)
         {
-            var file = Path.Combine(path, Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(code)).AsSpan(0, 16)) + Extension);
+            var file = Path.Combine(
+                path, Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(code)).AsSpan(0, 16)) + Extension);
             try
             {
                 if (copy is not null)

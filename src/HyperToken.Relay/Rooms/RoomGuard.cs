@@ -45,7 +45,10 @@ internal sealed class RoomGuard(RelayMemory memory, HttpContext http, Func<RoomA
 
             var access = await authorize(request).AsTask().WaitAsync(Patience).ConfigureAwait(false);
             var enters = access.MayEnter;
-            return new RoomPermit(request.Code, enters, enters && access.MayPublish, enters && access.MayWrite) { KeepState = access.KeepState };
+            return new RoomPermit(request.Code, enters, enters && access.MayPublish, enters && access.MayWrite)
+            {
+                KeepState = access.KeepState,
+            };
         }
         catch (Exception failure)
         {

@@ -6,7 +6,8 @@ namespace HyperToken.Relay.Rooms;
 
 /// <summary>
 /// A room as server code has it: a member like a page, which hears the room, broadcasts, and reads and writes its state. It may do
-/// everything, and never is the host. Instances are thread-safe. Get one from <see cref="RoomExtensions.JoinRoomAsync(HyperTokenPeer, string)"/>.
+/// everything, and never is the host. Instances are thread-safe.
+/// Get one from <see cref="RoomExtensions.JoinRoomAsync(HyperTokenPeer, string)"/>.
 /// </summary>
 public sealed partial class ServerRoom : IAsyncDisposable
 {

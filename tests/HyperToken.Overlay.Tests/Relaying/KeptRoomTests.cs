@@ -65,6 +65,20 @@ public sealed class KeptRoomTests
         Assert.Equal($$"""{"type":"number","payload":1,"fromPeerId":"{{page.Id}}"}""", original.Take()[^1]);
     }
 
+    [Theory]
+    [InlineData("""{"type":"number","payload":7,"\ud800aaaaaaaaaaaa":1}""")]
+    [InlineData("""{"from\u0050eerId":"","type":"number","payload":7,"items":5}""")]
+    [InlineData("""{"type":"hypertoken:broadcasts","payload":[null,{"type":5},{"type":"number","payload":7,"broadcast":"x"}]}""")]
+    public void No_message_of_a_client_troubles_server_code(string message)
+    {
+        var (member, client) = (Enter(_x), _x.Connect());
+        client.Say("""{"type":"room:join","roomCode":"room"}""");
+        client.Say(message);
+        Run(1);
+
+        Assert.Equal([7], member.Heard[client.Id]);
+    }
+
     [Fact]
     public void A_member_that_does_not_come_back_leaves_and_is_the_youngest_when_it_does()
     {

@@ -6,7 +6,8 @@ namespace HyperToken.Overlay.Tests.Relaying;
 /// <summary>Members broadcast and write while relays die and start, and connections break, all at random.</summary>
 public sealed class RoomFaultTests
 {
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, int.Parse(Environment.GetEnvironmentVariable("HYPERTOKEN_ROOM_SEEDS") ?? "25"))];
+    public static TheoryData<int> Seeds =>
+        [.. Enumerable.Range(1, int.Parse(Environment.GetEnvironmentVariable("HYPERTOKEN_ROOM_SEEDS") ?? "25"))];
 
     [Theory]
     [MemberData(nameof(Seeds))]
@@ -82,7 +83,9 @@ public sealed class RoomFaultTests
             Network.RunFor(TimeSpan.FromMilliseconds(Network.Random.Next(3) == 0 ? Network.Random.Next(200) : 0));
         }
 
-        /// <summary>A member that loses two relays in a row can be away for longer than the others wait, so the faults leave it time.</summary>
+        /// <summary>
+        /// A member that loses two relays in a row can be away for longer than the others wait, so the faults leave it time.
+        /// </summary>
         private void Replace(RelayMachine victim)
         {
             _calmUntil = Network.Now + TimeSpan.FromSeconds(5);
@@ -93,7 +96,8 @@ public sealed class RoomFaultTests
                 ComeBack(page);
             }
 
-            Network.After(TimeSpan.FromMilliseconds(Network.Random.Next(1000)), () => Network.Start(_started++).Component.Start(Network.Now, hasNetwork: true));
+            Network.After(TimeSpan.FromMilliseconds(Network.Random.Next(1000)),
+                () => Network.Start(_started++).Component.Start(Network.Now, hasNetwork: true));
         }
 
         private void ComeBack(VirtualPage page) =>

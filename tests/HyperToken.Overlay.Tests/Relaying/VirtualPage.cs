@@ -48,7 +48,8 @@ internal sealed class VirtualPage : IRoomClientOutput
 
     public int Broadcasts { get; private set; }
 
-    public string State => string.Join(' ', View.State.Entries.Where(each => each.Value != "").Select(each => $"{each.Key}={each.Value}").Order());
+    public string State =>
+        string.Join(' ', View.State.Entries.Where(each => each.Value != "").Select(each => $"{each.Key}={each.Value}").Order());
 
     public void Connect(RelayMachine relay) => _connection = new Connection(this, relay);
 

@@ -20,7 +20,8 @@ public sealed class ServerRoomTests
     public async Task A_node_without_a_relay_hears_the_room_and_shares_its_state()
     {
         await using var relay = await TestRelay.StartAsync(TestRelay.Lenient);
-        await using var first = await relay.Peer.JoinRoomAsync("game2345", new RoomOptions { Me = new { Name = "Referee" }, User = "server" });
+        await using var first = await relay.Peer.JoinRoomAsync(
+            "game2345", new RoomOptions { Me = new { Name = "Referee" }, User = "server" });
         await first.SetAsync("score", 41);
         await using var node = await NetworkPeer.StartAsync();
         await node.Peer.JoinAsync(await node.Peer.IntroduceAsync(relay.Peer.Contact.Address));

@@ -34,7 +34,8 @@ internal sealed class RoomMember(MemberState state, string address, int moduleVe
 
     /// <summary>Whether what another relay says of a member can be passed on to pages.</summary>
     public static bool IsValid(MemberState member) => ClientId.TryReadHome(member.Id, out _) && member.User.Length <= MaxUser
-        && double.IsFinite(member.Rank) && member.Me.Length <= MemberMessage.MaxMe && (member.Me.Length == 0 || MemberMessage.IsJson(member.Me));
+        && double.IsFinite(member.Rank) && member.Me.Length <= MemberMessage.MaxMe
+        && (member.Me.Length == 0 || MemberMessage.IsJson(member.Me));
 }
 
 /// <summary>

@@ -62,7 +62,8 @@ internal sealed class MemberRequests(
             return false;
 
         var room = client.Member is null ? null : rooms.Find(client.Room!);
-        if (room is not null && message.Type == "room:me" && MemberMessage.ReadProfile(message) is { Me.Length: <= MemberMessage.MaxMe } profile)
+        if (room is not null && message.Type == "room:me"
+            && MemberMessage.ReadProfile(message) is { Me.Length: <= MemberMessage.MaxMe } profile)
         {
             Change(client, room, profile, turn.Now);
         }
@@ -211,7 +212,8 @@ internal sealed class MemberRequests(
             Refuse(client, room, refused, "The state is too large for the room, or for the relay's memory.");
         if (taken.Count > 0)
         {
-            var writes = new RoomWrites { Room = room.Code, Author = member.Id, User = member.User, Place = stream.Next(), Entries = { taken } };
+            var writes =
+                new RoomWrites { Room = room.Code, Author = member.Id, User = member.User, Place = stream.Next(), Entries = { taken } };
             overlay.Publish(client, message, writes, turn);
         }
 

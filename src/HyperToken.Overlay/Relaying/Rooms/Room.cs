@@ -131,7 +131,8 @@ internal sealed class Room
     {
         _counters.Direct += Plain.Send(message, Urgency.Broadcast, direct: direct);
         if (News.Listeners > 0)
-            News.Add(RoomNotices.Broadcast(author, user, post: null, message.In(MessageFormat.Json).Span), author, Urgency.Broadcast, direct: direct);
+            News.Add(RoomNotices.Broadcast(author, user, post: null, message.In(MessageFormat.Json).Span), author, Urgency.Broadcast,
+                direct: direct);
     }
 
     /// <summary>Passes on what a plain client says, or that it has come or gone.</summary>

@@ -48,7 +48,7 @@ internal sealed class RoomClient
         using var document = JsonDocument.Parse(json, new JsonDocumentOptions { MaxDepth = 2 * MemberMessage.MaxValueDepth });
         var message = document.RootElement;
         _heardAt = IsInside ? now : _heardAt;
-        switch (message.TryGetProperty("fromPeerId", out _) ? null : RoomView.TextOf(message, "type") ?? "error")
+        switch (RoomView.TextOf(message, "fromPeerId") is not null ? null : RoomView.TextOf(message, "type") ?? "error")
         {
             case "welcome":
                 Enter(message);

@@ -28,7 +28,9 @@ internal static partial class RoomCode
         }
     });
 
-    /// <summary>Whether <see cref="Create"/> may have made a code. Only one in millions has fewer than three different characters.</summary>
+    /// <summary>
+    /// Whether <see cref="Create"/> may have made a code. Only one in millions has fewer than three different characters.
+    /// </summary>
     public static bool LooksCreated(string code) => code.Length == Length && code[Dash] == '-'
         && code.Remove(Dash, 1) is var characters && characters.All(Alphabet.Contains) && characters.Distinct().Count() > 2;
 

@@ -36,7 +36,9 @@ internal sealed class RoomList(
 
     public bool HasState(string code) => Find(code)?.State.IsEmpty == false;
 
-    /// <summary>Takes a client of this relay out of its room. Clients in the lobby are told neither when it leaves nor when it returns.</summary>
+    /// <summary>
+    /// Takes a client of this relay out of its room. Clients in the lobby are told neither when it leaves nor when it returns.
+    /// </summary>
     public void MoveToLobby(RelayClient client, Instant now)
     {
         if (client.Room is not null)
@@ -302,7 +304,8 @@ internal sealed class RoomList(
         var previous = room.Members.Find(member.Id)?.Address;
         room.Members.Put(member);
         stream.IsInUse = true;
-        if (previous is not null && previous != member.Address && clients.Find(previous) is { Member: not null } left && left.Room == room.Code)
+        if (previous is not null && previous != member.Address && clients.Find(previous) is { Member: not null } left
+            && left.Room == room.Code)
         {
             Leave([left], _ => Departure.Goodbye, now);
             (left.Room, left.Member) = (null, null);

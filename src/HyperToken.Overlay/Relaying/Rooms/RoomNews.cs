@@ -87,7 +87,9 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
             _streams.Add(stream.Value);
     }
 
-    /// <summary>A newcomer knows the present census. If the others know another, the next one is news to somebody, whatever it is.</summary>
+    /// <summary>
+    /// A newcomer knows the present census. If the others know another, the next one is news to somebody, whatever it is.
+    /// </summary>
     public void NoteNewcomer(Audience audience)
     {
         ref var told = ref audience == Listing ? ref _listed : ref _counted;

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Text;
 using System.Text.Json;
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Wire.Messages;
@@ -35,6 +36,21 @@ internal sealed class RoomView(IRoomClientOutput output)
 
     /// <summary>The position in each stream, or null before the first entry.</summary>
     public Dictionary<ulong, ulong>? Places { get; private set; }
+
+    /// <summary>
+    /// Finds a field. <see cref="JsonElement.TryGetProperty(string, out JsonElement)"/> throws if a name has a lone surrogate.
+    /// </summary>
+    public static JsonElement FieldOf(JsonElement fields, string name)
+    {
+        var found = Null;
+        if (fields.ValueKind != JsonValueKind.Object)
+            return found;
+
+        foreach (var field in fields.EnumerateObject())
+            found = HasName(field, name) ? field.Value : found;
+
+        return found;
+    }
 
     /// <summary>Returns a field if it is a text. Clients write whole messages, so nothing in them is sure to be of its kind.</summary>
     public static string? TextOf(JsonElement fields, string name)
@@ -121,10 +137,18 @@ internal sealed class RoomView(IRoomClientOutput output)
             output.StateChanged(entry.Key, entry.Value, from, user);
     }
 
-    private static JsonElement FieldOf(JsonElement fields, string name) =>
-        fields.ValueKind == JsonValueKind.Object && fields.TryGetProperty(name, out var field) ? field : Null;
+    private static bool HasName(JsonProperty field, string name)
+    {
+        var raw = JsonMarshal.GetRawUtf8PropertyName(field);
+        if (!raw.Contains((byte)'\\'))
+            return Ascii.Equals(raw, name);
 
-    private static KnownPeer PeerOf(JsonElement member) => new(TextOf(member, "id")!, TextOf(member, "user"), FieldOf(member, "me").GetRawText());
+        var text = new byte[raw.Length];
+        return Ascii.Equals(text.AsSpan(0, JsonText.Unescape(raw, text)), name);
+    }
+
+    private static KnownPeer PeerOf(JsonElement member) =>
+        new(TextOf(member, "id")!, TextOf(member, "user"), FieldOf(member, "me").GetRawText());
 
     private static KnownPeer PlainPeer(string id) => new(id, User: null, "null");
 

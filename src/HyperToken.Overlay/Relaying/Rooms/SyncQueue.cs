@@ -42,7 +42,9 @@ internal sealed class SyncQueue
 
     /// <summary>Takes the next relay to ask, if there is one.</summary>
     public (RemoteRelay Relay, bool Offers)? Next() =>
-        _wanted.Count > 0 && _wanted.Keys.FirstOrDefault(CanAnswer) is { } relay && _wanted.Remove(relay, out var offers) ? (relay, offers) : null;
+        _wanted.Count > 0 && _wanted.Keys.FirstOrDefault(CanAnswer) is { } relay && _wanted.Remove(relay, out var offers)
+            ? (relay, offers)
+            : null;
 
     /// <summary>A relay's clients have to be known first, because the state of a room without members is dropped.</summary>
     private static bool CanAnswer(RemoteRelay relay) => relay is { IsKnown: true, Place: not null };

@@ -25,7 +25,9 @@ export class MemberList {
   get count() { return this.#members.size; }
 
   /** The id and rank of the oldest page. */
-  get oldest() { return [...this.#missing.keys()].reduce((one, other) => other.rank && !(one?.rank < other.rank) ? other : one, this.host); }
+  get oldest() {
+    return [...this.#missing.keys()].reduce((one, other) => other.rank && !(one?.rank < other.rank) ? other : one, this.host);
+  }
 
   find(id) { return this.#members.get(id); }
 

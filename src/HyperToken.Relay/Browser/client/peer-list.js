@@ -37,7 +37,8 @@ export class PeerList {
     const { kept: { list }, presence } = this.#client;
     const peers = new Map(list.isWanted ? this.audience.filter(peer => peer.member.isAnnounced).map(peer => [peer.id, peer]) : []);
     const host = presence.hostAmongMembers;
-    const view = (peer, me, isHost, user) => withUser({ path: peer?.path ?? "relay", roundTrip: peer?.link?.roundTrip ?? null, me, isHost }, user);
+    const view = (peer, me, isHost, user) =>
+      withUser({ path: peer?.path ?? "relay", roundTrip: peer?.link?.roundTrip ?? null, me, isHost }, user);
     return new Map([
       ...[...peers].map(([id, peer]) => [id, view(peer, peer.member.me, peer.member.isHost, peer.user)]),
       ...list.all.map(({ id, me, user }) => [id, view(peers.get(id), me, id === host, user)]),
@@ -47,7 +48,8 @@ export class PeerList {
   /** The number of clients in the room, this one included. */
   get count() {
     const { isActive, list, size } = this.#client.kept;
-    return isActive && !list.isWanted ? size : 1 + list.count + this.audience.filter(peer => peer.member.isAnnounced && !list.find(peer.id)).length;
+    const unlisted = this.audience.filter(peer => peer.member.isAnnounced && !list.find(peer.id));
+    return isActive && !list.isWanted ? size : 1 + list.count + unlisted.length;
   }
 
   countPaths() {

@@ -60,7 +60,8 @@ export class SharedState {
 
     for (const [key, stamp, text] of this.#client.isChecked ? [] : writes) {
       // Members that write at the same time can exceed the limit together.
-      if (typeof key !== "string" || !Number.isFinite(stamp) || !isNewer(stamp, text, this.#entries.get(key)) || this.#sizeWith(key, text) > 2 * MAX_STATE)
+      const isValid = typeof key === "string" && Number.isFinite(stamp) && this.#sizeWith(key, text) <= 2 * MAX_STATE;
+      if (!isValid || !isNewer(stamp, text, this.#entries.get(key)))
         continue;
 
       this.#set(key, stamp, text, peer.id);
