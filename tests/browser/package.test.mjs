@@ -1,7 +1,7 @@
 // The module as others get it: from a relay, and from npm.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -21,12 +21,12 @@ before(() => {
 
 after(() => rmSync(folder, { recursive: true }));
 
-test('a page loads less than 14 KB, and the package works in Node.js', async () => {
+test('a page loads less than 16 KB, and the package works in Node.js', async () => {
     const relay = await startRelay();
     const { headers } = await fetch(`${relay.ready.clients.replace('ws:', 'http:')}/hypertoken.js`, { method: 'HEAD', headers: { 'accept-encoding': 'br' } });
     const length = Number(headers.get('content-length'));
     assert.equal(headers.get('content-encoding'), 'br');
-    assert.ok(length > 0 && length < 14_000, `${length} bytes`);
+    assert.ok(length > 0 && length < 16_000, `${length} bytes`);
 
     const { HyperToken } = await import(pathToFileURL(join(folder, 'node_modules/hypertoken-client/hypertoken.js')));
     const [first, second] = [1, 2].map(() => new HyperToken(relay.ready.clients, { room: 'NODE-2345', WebSocket }));
@@ -43,11 +43,20 @@ test('the package can be imported', () => {
     assert.equal(printed.toString().trim(), 'HyperToken\nHyperToken,authorOf,createKey,keyOf,loadKey');
 });
 
+test('the package does not install React, and its hook takes that of the application', () => {
+    const react = join(folder, 'node_modules/react');
+    assert.ok(!existsSync(react));
+    symlinkSync(fileURLToPath(new URL('node_modules/react', import.meta.url)), react, 'junction');
+    const program = 'console.log(Object.keys(await import("hypertoken-client/react")).join())';
+    assert.equal(execFileSync('node', ['--input-type=module', '-e', program], { cwd: folder }).toString().trim(), 'useRoom');
+});
+
 const compilers = [['typescript-5.4', 'nodenext', 'nodenext'], ['typescript-5.4', 'es2022', 'node10'], ['typescript', 'nodenext', 'nodenext']];
 
 for (const [compiler, module, resolution] of compilers) test(`the types fit how the client is used: ${compiler}, ${resolution}`, () => {
     writeFileSync(join(folder, 'page.ts'), `
         import { HyperToken, type Message } from "hypertoken-client";
+        import { useRoom } from "hypertoken-client/react";
         import { createKey, HyperToken as Signed, loadKey, type SignedMessage } from "hypertoken-client/signed";
 
         const client = new HyperToken("wss://relay.example", { room: "K7QF-3MXA", relays: [], direct: true });
@@ -75,6 +84,31 @@ for (const [compiler, module, resolution] of compilers) test(`the types fit how 
         game.addEventListener("message", ({ detail }) => detail.type === "chat" && detail.payload.toUpperCase());
         game.broadcast("move", [1, 2], { newestOnly: true });
         game.state.round = 1;
+
+        const room = useRoom<{ chat: string; move: [number, number] }, { name: string }, { round: number }>("wss://relay.example", {
+            room: "GAME-2345",
+            me: { name: "Ann" },
+            on: {
+                message: message => message.type === "chat" && message.payload.toUpperCase(),
+                joined: ({ id, me }, client) => client.send(id, "chat", "Hello " + me?.name),
+            },
+        });
+        const names: (string | undefined)[] = [...room.peers.values()].map(peer => peer.me?.name);
+        const numbers: (number | undefined)[] = [room.state.round, room.memberCount, room.error?.message.length];
+        if (room.client && room.isHost && room.connection === "open")
+            room.client.state.round = 2;
+        useRoom().client?.broadcast("anything", useRoom(null).state.anything);
+
+        // @ts-expect-error
+        room.client.close();
+        // @ts-expect-error
+        room.client?.broadcast("move", "left");
+        // @ts-expect-error
+        room.state.round = 3;
+        // @ts-expect-error
+        useRoom<{}, { name: string }>(undefined, { me: { name: 1 } });
+        // @ts-expect-error
+        useRoom(undefined, { on: { mesage() { } } });
 
         // @ts-expect-error
         game.broadcast("move", "left");

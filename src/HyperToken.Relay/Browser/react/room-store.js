@@ -1,0 +1,179 @@
+import { HyperToken } from "../hypertoken.js";
+
+/** What others do within so many milliseconds causes one render, and `client.peers`, which builds a Map, is read once for it. */
+const PAUSE = 16;
+
+/** No event says which peer has become the host. The store looks again at doubling intervals, up to so many milliseconds. */
+const HOST_PATIENCE = 10_000;
+
+const EMPTY = { client: null, peers: new Map(), isHost: false, memberCount: undefined, state: Object.freeze({}), error: null };
+
+/** Owns the client of one `useRoom`, and turns its events into views: objects that never change, as React needs them. */
+export class RoomStore {
+  #view;
+  #subscribers = new Set();
+  #options;
+  #meText;
+  #client;
+  #isReady = false;
+  #isAway = false;
+  #error = null;
+  #arePeersStale = true;
+  #isStateStale = true;
+  #timer;
+  #hostTimer;
+
+  constructor(hasAddress) { this.#view = { ...EMPTY, connection: hasAddress ? "connecting" : "closed" }; }
+
+  view = () => this.#view;
+
+  subscribe = notify => {
+    this.#subscribers.add(notify);
+    return () => { this.#subscribers.delete(notify); };
+  };
+
+  /** Takes the options of the newest render. */
+  configure(options) {
+    const meText = JSON.stringify(options.me ?? null);
+    const hasNewMe = meText !== this.#meText;
+    this.#options = options;
+    this.#meText = meText;
+    if (!this.#client)
+      return;
+
+    this.#addListenersOfPage();
+    try {
+      if (hasNewMe)
+        this.#client.me = options.me ?? null;
+    } catch (error) {
+      this.#error = error;
+      this.#publish();
+    }
+  }
+
+  /** Returns the function that disconnects. StrictMode, and an Activity that is shown again, then connect once more. */
+  connect(address) {
+    this.#show({ ...EMPTY, connection: "connecting" });
+    try {
+      this.#client = new HyperToken(address, this.#optionsOfClient());
+      this.#follow(this.#client);
+      this.#addListenersOfPage();
+    } catch (error) {
+      this.#end("closed", error);
+    }
+
+    return () => this.#end("connecting", null);
+  }
+
+  /** A function such as `token` is called again at each reconnection, and must be that of the newest render then. */
+  #optionsOfClient() {
+    const { me, settings } = this.#options;
+    const options = { ...settings, me };
+    for (const name of Object.keys(settings).filter(name => name !== "WebSocket" && typeof settings[name] === "function"))
+      options[name] = (...values) => this.#options.settings[name](...values);
+
+    return options;
+  }
+
+  /** Adding the same listener again has no effect. */
+  #addListenersOfPage() { Object.keys(this.#options.on ?? {}).forEach(type => this.#client.addEventListener(type, this.#tellPage)); }
+
+  #tellPage = ({ target, type, detail }) => {
+    if (target === this.#client)
+      this.#options.on?.[type]?.(detail, target);
+  };
+
+  #follow(client) {
+    const on = (type, note) => client.addEventListener(type, ({ detail }) => {
+      if (client !== this.#client)
+        return;
+
+      note?.(detail);
+      this.#timer ??= setTimeout(() => this.#publish(), PAUSE);
+    });
+    ["joined", "left", "changed", "path", "host"].forEach(type => on(type, () => this.#arePeersStale = true));
+    on("memberCount");
+    on("error", error => this.#error = error);
+    on("away", () => this.#isAway = true);
+    on("open", () => {
+      this.#isAway = false;
+      this.#error = null;
+    });
+    on("state", ({ from }) => {
+      this.#isStateStale = true;
+
+      // An input field whose value comes late loses its cursor.
+      if (from === client.id)
+        this.#publish();
+    });
+    client.ready.then(() => client === this.#client && this.#begin(), error => client === this.#client && this.#end("closed", error));
+  }
+
+  #begin() {
+    this.#isReady = this.#arePeersStale = this.#isStateStale = true;
+    this.#publish();
+  }
+
+  #end(connection, error) {
+    const client = this.#client;
+    clearTimeout(this.#timer);
+    clearTimeout(this.#hostTimer);
+    this.#client = this.#timer = this.#error = null;
+    this.#isReady = this.#isAway = false;
+    client?.close();
+    this.#show({ ...EMPTY, connection, error });
+  }
+
+  #publish(hostPause = PAUSE) {
+    clearTimeout(this.#timer);
+    this.#timer = null;
+    if (!this.#isReady)
+      return this.#show({ ...this.#view, error: this.#error });
+
+    const client = this.#client;
+    const { isHost, memberCount } = client;
+    const peers = this.#arePeersStale ? keepUnchanged(this.#view.peers, client.peers) : this.#view.peers;
+    const state = this.#isStateStale ? Object.freeze({ ...client.state }) : this.#view.state;
+    if (this.#arePeersStale)
+      this.#lookForHost(isHost || peers.size === 0 || [...peers.values()].some(peer => peer.isHost), 2 * hostPause);
+
+    this.#arePeersStale = this.#isStateStale = false;
+    this.#show({ client, peers, isHost, memberCount, state, error: this.#error, connection: this.#isAway ? "away" : "open" });
+  }
+
+  #lookForHost(isKnown, pause) {
+    clearTimeout(this.#hostTimer);
+    if (isKnown || pause > HOST_PATIENCE)
+      return;
+
+    this.#hostTimer = setTimeout(() => {
+      this.#arePeersStale = true;
+      this.#publish(pause);
+    }, pause);
+  }
+
+  #show(view) {
+    if (haveSameFields(view, this.#view))
+      return;
+
+    this.#view = view;
+    this.#subscribers.forEach(notify => notify());
+  }
+}
+
+const haveSameFields = (one, other) => Object.keys(one).every(name => one[name] === other[name]);
+
+/** Reuses each peer that is as before, and the Map if all are, so that `memo` works. No event tells of `roundTrip`, so it is left out. */
+function keepUnchanged(before, now) {
+  const peers = new Map();
+  let isSame = before.size === now.size;
+  for (const [id, { ...peer }] of now) {
+    delete peer.roundTrip;
+    const known = before.get(id);
+    const isUnchanged = known !== undefined && haveSameFields(peer, known);
+    peers.set(id, isUnchanged ? known : peer);
+    isSame &&= isUnchanged;
+  }
+
+  return isSame ? before : peers;
+}
