@@ -10,7 +10,8 @@ public sealed class DemoTests(Browser browser) : PageTests(browser)
     {
         await Relays.StartAsync(2);
         var first = await Browser.OpenAsync(Relays[0], "/demo");
-        var second = await Browser.OpenAsync(Relays[1], "/demo");
+        var invitation = await InvitationAsync(first);
+        var second = await Browser.OpenAsync(Relays[1], invitation.PathAndQuery);
         await SeesOthersAsync(first, 1);
         await SeesOthersAsync(second, 1);
 
@@ -22,7 +23,7 @@ public sealed class DemoTests(Browser browser) : PageTests(browser)
         await SeesLineAsync(first, 300);
         await second.Mouse.UpAsync();
 
-        var third = await Browser.OpenAsync(Relays[0], "/demo");
+        var third = await Browser.OpenAsync(Relays[0], invitation.PathAndQuery);
         await SeesLineAsync(third, 200);
         await SeesLineAsync(third, 300);
 
@@ -34,6 +35,36 @@ public sealed class DemoTests(Browser browser) : PageTests(browser)
         await first.ClickAsync("#undo");
         await SeesLineAsync(third, 200, isThere: false);
     }
+
+    [BrowserFact]
+    public async Task A_visitor_without_a_code_should_get_a_fresh_room_and_invite_to_it()
+    {
+        await Relays.StartAsync(1);
+        var host = await Browser.OpenAsync(Relays[0], "/demo");
+        var stranger = await Browser.OpenAsync(Relays[0], $"/demo?room={new string('x', 65)}");
+        var (invitation, other) = (await InvitationAsync(host), await InvitationAsync(stranger));
+
+        Assert.All([invitation, other], link => Assert.Matches(@"^/demo\?room=\w{4}-\w{4}$", link.PathAndQuery));
+        Assert.NotEqual(invitation, other);
+        Assert.Equal(invitation.AbsoluteUri, await host.EvaluateAsync<string>("location.href"));
+        Assert.True(await host.EvaluateAsync<bool>("""
+            async () => {
+                const rows = (await import("/demo-qr.js")).qrCode(location.href);
+                const shown = document.querySelector("path");
+                return rows.length > 0 && rows.every((row, y) =>
+                    row.every((isDark, x) => Boolean(isDark) === shown.isPointInFill(new DOMPoint(x + 0.5, y + 0.5))));
+            }
+            """));
+
+        // Case does not count. In one room with the stranger, the guest would see two others.
+        var guest = await Browser.OpenAsync(Relays[0], invitation.PathAndQuery.ToLowerInvariant());
+        await SeesOthersAsync(guest, 1);
+        await SeesOthersAsync(host, 1);
+        await SeesOthersAsync(stranger, 0);
+        Assert.Equal(invitation, await InvitationAsync(guest));
+    }
+
+    private static async Task<Uri> InvitationAsync(IPage page) => new((await page.GetAttributeAsync("aside a[href]", "href"))!);
 
     /// <summary>Waits until the page lists so many others, each as another animal.</summary>
     private static Task SeesOthersAsync(IPage page, int count) => Patience.UntilAsync(

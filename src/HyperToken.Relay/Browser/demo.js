@@ -1,4 +1,4 @@
-// A board for everybody. Each visitor keeps their own drawing, and gives it to those who come later. It leaves together with them.
+// A board for everybody in a room. Each visitor keeps their own drawing, and gives it to those who come later. It leaves together with them.
 import { qrCode } from "./demo-qr.js";
 import { HyperToken } from "./hypertoken.js";
 
@@ -9,16 +9,24 @@ const PATHS = { direct: "directly", turn: "through a TURN server", relay: "throu
 const NEAR = 500;
 const LIMIT = 1500;
 
+/** Without those that people mix up, such as O and 0. */
+const LETTERS = "ABCDEFGHJKLMNPQRSTUVWXYZ23456789";
+
+// The relay is where this page came from. The address bar gets the invitation, so that a reload stays in the room.
+const relay = location.origin + location.pathname.replace(/\/demo\/?$/i, "");
+const room = invitedRoom() ?? freshRoom();
+const invitation = `${relay}/demo?${new URLSearchParams({ room })}`;
+history.replaceState(null, "", invitation);
+
 const find = selector => document.querySelector(selector);
 const canvas = find("canvas");
 const pen = canvas.getContext("2d");
-const saved = JSON.parse(sessionStorage.getItem("hypertoken-demo") ?? "{}");
+const saved = JSON.parse(sessionStorage.getItem(`hypertoken-demo ${room}`) ?? "{}");
 const me = { look: saved.look ?? 0, lines: saved.lines ?? [] };
 const others = new Map();
 let isConnected = false, isDrawing = false, isNew = false, places = [], scale = 1;
 
-// The relay is where this page came from.
-const client = new HyperToken(location.href.replace(/\/demo.*/, ""), { room: "SAME-PAGE" });
+const client = new HyperToken(relay, { room });
 client.addEventListener("open", () => isConnected = true);
 client.addEventListener("away", () => isConnected = false);
 client.addEventListener("joined", ({ detail }) => {
@@ -34,6 +42,17 @@ client.addEventListener("left", ({ detail }) => {
 });
 client.addEventListener("message", ({ detail: { from, type, payload } }) => others.has(from) && actions[type]?.(others.get(from), payload));
 client.ready.then(chooseLook);
+
+/** Returns null if the link has no code, or one that relays would refuse. */
+function invitedRoom() {
+  const code = new URLSearchParams(location.search).get("room")?.trim().toUpperCase();
+  return code && code.length <= 64 ? code : null;
+}
+
+function freshRoom() {
+  const letters = [...crypto.getRandomValues(new Uint8Array(8))].map(byte => LETTERS[byte % LETTERS.length]).join("");
+  return `${letters.slice(0, 4)}-${letters.slice(4)}`;
+}
 
 const animalOf = ({ look }) => ANIMALS[look % ANIMALS.length] ?? "…";
 
@@ -117,7 +136,7 @@ for (const action of ["undo", "wipe", "cheer"])
   find(`#${action}`).onclick = () => act(action);
 
 find("#who").onclick = () => find("#who").ariaExpanded = String(document.body.classList.toggle("shows-list"));
-addEventListener("pagehide", () => sessionStorage.setItem("hypertoken-demo", JSON.stringify(me)));
+addEventListener("pagehide", () => sessionStorage.setItem(`hypertoken-demo ${room}`, JSON.stringify(me)));
 new ResizeObserver(redraw).observe(canvas);
 
 canvas.onpointerdown = event => {
@@ -213,8 +232,8 @@ setInterval(() => {
     addRow(others.get(id) ?? {}, PATHS[path] + (roundTrip === null ? "" : `, ${Math.round(roundTrip)} ms`));
 }, 500);
 
-const code = qrCode(location.href);
-find("a").href = find("a").textContent = location.href;
+const code = qrCode(invitation);
+find("a").href = find("a").textContent = invitation;
 find("#local").hidden = !/^(localhost|127\..*|\[::1\])$/.test(location.hostname);
 find("path").setAttribute("d", code.flatMap((row, y) => row.map((isDark, x) => isDark ? `M${x} ${y}h1v1h-1z` : "")).join(""));
 find("svg").setAttribute("viewBox", `-4 -4 ${code.length + 8} ${code.length + 8}`);
