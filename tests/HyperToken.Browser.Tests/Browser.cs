@@ -3,8 +3,8 @@ using Microsoft.Playwright;
 namespace HyperToken.Browser.Tests;
 
 /// <summary>
-/// One Chromium for all tests. It runs in a network namespace of its own, where the relays of the tests run too: nothing gets out,
-/// and the tests can block what they like.
+/// One browser for all tests: Chromium, or Firefox if the environment variable <c>HYPERTOKEN_BROWSER</c> is <c>firefox</c>. It runs in a
+/// network namespace of its own, where the relays of the tests run too: nothing gets out, and the tests can block what they like.
 /// </summary>
 public sealed class Browser : IAsyncLifetime
 {
@@ -12,7 +12,7 @@ public sealed class Browser : IAsyncLifetime
     internal const int TurnPort = 3478;
     internal const int LastTurnPort = 3578;
 
-    private static readonly string[] Options =
+    private static readonly string[] ChromiumOptions =
     [
         "--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update",
         "--disable-sync", "--allow-loopback-in-peer-connection",
@@ -21,16 +21,26 @@ public sealed class Browser : IAsyncLifetime
     private readonly string _launcher = Path.GetTempFileName();
     private Machines? _machine;
     private IPlaywright? _playwright;
-    private IBrowser? _chromium;
+    private IBrowser? _browser;
+
+    /// <summary>Whether the tests run in Firefox.</summary>
+    public static bool IsFirefox { get; } = Environment.GetEnvironmentVariable("HYPERTOKEN_BROWSER") switch
+    {
+        null or "" or "chromium" => false,
+        "firefox" => true,
+        var other => throw new InvalidOperationException($"HYPERTOKEN_BROWSER is '{other}', not 'chromium' or 'firefox'."),
+    };
 
     /// <summary>Why there can be none here; null if there can.</summary>
-    public static string? Obstacle { get; } = Find("chromium") is null ? "chromium is not installed" : Machines.Obstacle;
+    public static string? Obstacle { get; } = Find(Program) is null ? $"{Program} is not installed" : Machines.Obstacle;
 
     /// <summary>The words to put before a command, so that it runs on the browser's machine.</summary>
     internal string[] Machine => _machine!.On(0);
 
     /// <summary>The address of the browser's machine. Pages have no other, because browsers do not tell their peers of loopback addresses.</summary>
     internal static string Address => Machines.AddressOf(0);
+
+    private static string Program => IsFirefox ? "firefox-esr" : "chromium";
 
     /// <summary>Finds a program; null where it is not installed.</summary>
     internal static string? Find(string program) =>
@@ -51,18 +61,14 @@ public sealed class Browser : IAsyncLifetime
 
         // WebRTC offers only the address that leads to the default route.
         Run("ip", "route", "add", "default", "dev", "eth0");
-        File.WriteAllText(_launcher, $"#!/bin/sh\nexec {string.Join(' ', Machine)} {Find("chromium")} \"$@\"\n");
-        Machines.Run("chmod", $"+x {_launcher}");
-        _playwright = await Playwright.CreateAsync();
-
-        // Users have the cache for the back button, which keeps the connections of a page open.
-        _chromium = await _playwright.Chromium.LaunchAsync(new() { ExecutablePath = _launcher, Args = Options, IgnoreDefaultArgs = ["--disable-back-forward-cache"] });
+        _playwright = await StartPlaywrightAsync();
+        _browser = await (IsFirefox ? LaunchFirefoxAsync(_playwright) : LaunchChromiumAsync(_playwright));
     }
 
     public async Task DisposeAsync()
     {
-        if (_chromium is not null)
-            await _chromium.DisposeAsync();
+        if (_browser is not null)
+            await _browser.DisposeAsync();
 
         _playwright?.Dispose();
         _machine?.Dispose();
@@ -73,13 +79,13 @@ public sealed class Browser : IAsyncLifetime
     internal async Task<IPage> OpenAsync(NodeProcess relay, string path)
     {
         var address = (await relay.ReadyAsync()).GetProperty("clients").GetString()!.Replace("ws://", "http://", StringComparison.Ordinal);
-        var page = await (await _chromium!.NewContextAsync()).NewPageAsync();
+        var page = await (await _browser!.NewContextAsync()).NewPageAsync();
         page.SetDefaultTimeout((float)Patience.Limit.TotalMilliseconds);
         await page.GotoAsync(address + path);
         return page;
     }
 
-    internal Task ClosePagesAsync() => Task.WhenAll(_chromium!.Contexts.Select(context => context.CloseAsync()));
+    internal Task ClosePagesAsync() => Task.WhenAll(_browser!.Contexts.Select(context => context.CloseAsync()));
 
     /// <summary>Drops, without a word to anybody, all that pages send each other directly. What coturn relays gets through.</summary>
     internal void BlockDirectPaths()
@@ -95,6 +101,24 @@ public sealed class Browser : IAsyncLifetime
         Run("nft", "add table inet direct");
         Run("nft", "delete table inet direct");
         Run("nft", "add table inet direct");
+    }
+
+    /// <summary>Users have the cache for the back button, which keeps the connections of a page open.</summary>
+    private static Task<IBrowser> LaunchChromiumAsync(IPlaywright playwright) => playwright.Chromium.LaunchAsync(
+        new() { ExecutablePath = Find(Program), Args = ChromiumOptions, IgnoreDefaultArgs = ["--disable-back-forward-cache"] });
+
+    /// <summary>With this channel Playwright speaks WebDriver BiDi, and so needs no Firefox with its own patches.</summary>
+    private static Task<IBrowser> LaunchFirefoxAsync(IPlaywright playwright) =>
+        playwright.Firefox.LaunchAsync(new() { ExecutablePath = Find(Program), Channel = "moz-firefox" });
+
+    /// <summary>Playwright's driver runs on the browser's machine, because it reaches Firefox at a loopback address.</summary>
+    private Task<IPlaywright> StartPlaywrightAsync()
+    {
+        var node = Directory.GetFiles(Path.Combine(AppContext.BaseDirectory, ".playwright", "node"), "node", SearchOption.AllDirectories)[0];
+        File.WriteAllText(_launcher, $"#!/bin/sh\nexec {string.Join(' ', Machine)} '{node}' \"$@\"\n");
+        Machines.Run("chmod", $"+x {_launcher}");
+        Environment.SetEnvironmentVariable("PLAYWRIGHT_NODEJS_PATH", _launcher);
+        return Playwright.CreateAsync();
     }
 
     private void Run(params string[] command) => Machines.Run(Machine[0], string.Join(' ', [.. Machine[1..], .. command]));

@@ -8,6 +8,18 @@ public sealed class BrowserFactAttribute : FactAttribute
     /// <summary>Whether tests fail where they would be skipped.</summary>
     internal static bool IsRequired { get; } = Environment.GetEnvironmentVariable("HYPERTOKEN_REQUIRE_BROWSER") == "1";
 
+    /// <summary>Why the test is skipped in Firefox, if it is.</summary>
+    public string? NotInFirefox
+    {
+        get;
+        init
+        {
+            field = value;
+            if (Browser.IsFirefox)
+                Skip ??= value;
+        }
+    }
+
     /// <summary>Whether the test needs coturn, too.</summary>
     public bool NeedsTurn
     {

@@ -4,7 +4,8 @@ namespace HyperToken.Browser.Tests;
 public sealed class MemoryTests(Browser browser) : PageTests(browser)
 {
     private const int Megabyte = 1 << 20;
-    [BrowserFact]
+
+    [BrowserFact(NotInFirefox = "only Chromium tells the size of its heap")]
     public async Task Pages_should_forget_what_they_have_said_and_heard()
     {
         await Relays.StartAsync(2);

@@ -13,19 +13,23 @@ public sealed class PathTests(Browser browser) : PageTests(browser)
     }
 
     [BrowserFact]
+    [Trait("Firefox", "Nightly")]
     public async Task Relays_should_have_next_to_nothing_to_carry_where_paths_are_direct()
     {
         await Relays.StartAsync(2);
         var (first, second) = await Relays.MeetAsync("direct");
-        var before = first.FramesFromRelays + second.FramesFromRelays;
+        var before = await FramesAsync();
 
         await LoseNothingAsync(first, second, () => Task.CompletedTask);
 
         var said = await first.SaidAsync() + await second.SaidAsync();
-        Assert.InRange(first.FramesFromRelays + second.FramesFromRelays - before, 0, said / 20);
+        Assert.InRange(await FramesAsync() - before, 0, said / 20);
+
+        async Task<int> FramesAsync() => await first.FramesFromRelaysAsync() + await second.FramesFromRelaysAsync();
     }
 
     [BrowserFact]
+    [Trait("Firefox", "Nightly")]
     public async Task The_relays_should_stand_in_while_a_direct_path_is_silent()
     {
         await Relays.StartAsync(2);
@@ -53,6 +57,7 @@ public sealed class PathTests(Browser browser) : PageTests(browser)
     }
 
     [BrowserFact(NeedsTurn = true)]
+    [Trait("Firefox", "Nightly")]
     public async Task A_path_through_a_turn_server_should_be_called_turn_even_if_the_browser_knows_it_late()
     {
         using var turn = await LeaveOnlyTurnAsync();

@@ -5,7 +5,7 @@ namespace HyperToken.Browser.Tests;
 /// <summary>Visitors who go away as people do. The others must hear it from the page, not from a time-out.</summary>
 public sealed class PresenceTests(Browser browser) : PageTests(browser)
 {
-    [BrowserFact]
+    [BrowserFact(NotInFirefox = "Firefox closes its WebSockets before pagehide")]
     public async Task A_visitor_should_leave_with_a_link_a_reload_and_a_closed_tab()
     {
         await Relays.StartAsync(2);
@@ -25,7 +25,7 @@ public sealed class PresenceTests(Browser browser) : PageTests(browser)
         }
     }
 
-    [BrowserFact]
+    [BrowserFact(NotInFirefox = "Firefox keeps no page with an open WebSocket for the back button")]
     public async Task A_visitor_who_comes_back_with_the_back_button_should_be_the_same_and_have_missed_nothing()
     {
         await Relays.StartAsync(2);

@@ -11,14 +11,20 @@ internal sealed class Visitor
     private readonly IPage _page;
     private readonly ConcurrentDictionary<string, int> _complaints = new();
     private string? _error;
-    private int _framesFromRelays;
 
     private Visitor(IPage page)
     {
         _page = page;
-        page.WebSocket += (_, socket) => socket.FrameReceived += (_, _) => Interlocked.Increment(ref _framesFromRelays);
-        page.PageError += (_, error) => _error ??= error;
-        page.Console += (_, message) => _complaints.AddOrUpdate(message.Text, 1, static (_, times) => times + 1);
+        page.Console += (_, message) => Complain(message.Text);
+        page.PageError += (_, error) =>
+        {
+            // Firefox reports a WebSocket that breaks or cannot connect as if the page had thrown.
+            if (error.Contains("connection to ws://", StringComparison.Ordinal) ||
+                error.Contains("connection to the server at ws://", StringComparison.Ordinal))
+                Complain(error);
+            else
+                _error ??= error;
+        };
     }
 
     /// <summary>What others see as the sender of its messages.</summary>
@@ -27,7 +33,7 @@ internal sealed class Visitor
     public IPage Page => _page;
 
     /// <summary>How many WebSocket messages it has received.</summary>
-    public int FramesFromRelays => Volatile.Read(ref _framesFromRelays);
+    public Task<int> FramesFromRelaysAsync() => AskAsync<int>("framesFromRelays");
 
     /// <param name="browser">Where to open the page.</param>
     /// <param name="relay">Serves it, and takes its client.</param>
@@ -138,6 +144,8 @@ internal sealed class Visitor
     }
 
     private async Task<string> StateAsync() => $"{await AskAsync<string>("state()")}\n{Complaints()}";
+
+    private void Complain(string text) => _complaints.AddOrUpdate(text, 1, static (_, times) => times + 1);
 
     /// <summary>What the browser has written to the page's console.</summary>
     private string Complaints() => string.Join('\n', _complaints.Select(complaint => $"{complaint.Value} times: {complaint.Key}"));

@@ -3,6 +3,16 @@
 /** How many numbers it has said. */
 export let said = 0;
 
+/** How many WebSocket messages it has received. WebDriver BiDi does not tell of them. */
+export let framesFromRelays = 0;
+
+globalThis.WebSocket = class extends WebSocket {
+    constructor(address) {
+        super(address);
+        this.addEventListener('message', () => framesFromRelays++);
+    }
+};
+
 let client;
 let speaking;
 const heard = new Map();
