@@ -1,4 +1,4 @@
-// A board for everybody in a room. Each visitor keeps their own drawing, and gives it to those who come later. It leaves together with them.
+// A board for a room. Each visitor keeps their own drawing, and gives it to those who come later. It leaves together with them.
 import { qrCode } from "./demo-qr.js";
 import { HyperToken } from "./hypertoken.js";
 
@@ -16,7 +16,7 @@ const LETTERS = "ABCDEFGHJKLMNPQRSTUVWXYZ23456789";
 const relay = location.origin + location.pathname.replace(/\/demo\/?$/i, "");
 const room = invitedRoom() ?? freshRoom();
 const invitation = `${relay}/demo?${new URLSearchParams({ room })}`;
-history.replaceState(null, "", invitation);
+history.replaceState(null, "", new URL(invitation).search);
 
 const find = selector => document.querySelector(selector);
 const canvas = find("canvas");
