@@ -114,7 +114,8 @@ public sealed class Browser : IAsyncLifetime
     /// <summary>Playwright's driver runs on the browser's machine, because it reaches Firefox at a loopback address.</summary>
     private Task<IPlaywright> StartPlaywrightAsync()
     {
-        var node = Directory.GetFiles(Path.Combine(AppContext.BaseDirectory, ".playwright", "node"), "node", SearchOption.AllDirectories)[0];
+        var folder = Path.Combine(AppContext.BaseDirectory, ".playwright", "node");
+        var node = Directory.GetFiles(folder, "node", SearchOption.AllDirectories)[0];
         File.WriteAllText(_launcher, $"#!/bin/sh\nexec {string.Join(' ', Machine)} '{node}' \"$@\"\n");
         Machines.Run("chmod", $"+x {_launcher}");
         Environment.SetEnvironmentVariable("PLAYWRIGHT_NODEJS_PATH", _launcher);
