@@ -2,13 +2,20 @@ using Microsoft.Playwright;
 
 namespace HyperToken.Browser.Tests;
 
-/// <summary>Visitors who go away as people do. The others must hear it from the page, not from a time-out.</summary>
-public sealed class PresenceTests(Browser browser) : PageTests(browser)
+/// <summary>Visitors who go away as people do. The others must hear it from the page or its browser, not from a time-out.</summary>
+public sealed class PresenceTests(Browser browser) : PageTests(browser), IDisposable
 {
-    [BrowserFact(NotInFirefox = "Firefox closes its WebSockets before pagehide")]
+    private readonly string _config = Path.GetTempFileName();
+
+    public void Dispose() => File.Delete(_config);
+
+    /// <summary>Firefox closes its WebSockets with the code 1001 before <c>pagehide</c>, so its relay gets no goodbye.</summary>
+    [BrowserFact]
     public async Task A_visitor_should_leave_with_a_link_a_reload_and_a_closed_tab()
     {
-        await Relays.StartAsync(2);
+        // A visitor whom the relay expects back would outlast the test's patience.
+        await File.WriteAllTextAsync(_config, "hypertoken.relay.resume-limit = 30 minutes");
+        await Relays.StartAsync(2, "--config", _config);
         Func<IPage, Task>[] ways = [FollowLinkAsync, page => page.ReloadAsync(), page => page.CloseAsync(new() { RunBeforeUnload = true })];
         foreach (var path in (string[])["direct", "relay"])
         {
