@@ -3,7 +3,15 @@ import js from '@eslint/js';
 import globals from 'globals';
 
 export default [
-    { ...js.configs.recommended, files: ['src/HyperToken.Relay/Browser/**/*.js', 'tests/browser/*.mjs', 'tests/load/{idle,delay-lines,live-and-simulated}.mjs'] },
+    {
+        ...js.configs.recommended,
+        files: [
+            'src/HyperToken.Relay/Browser/**/*.js',
+            'tests/browser/*.mjs',
+            'tests/load/{idle,delay-lines,live-and-simulated,rooms}.mjs',
+            'tests/load/rooms/*.mjs',
+        ],
+    },
     { files: ['src/**/*.js'], languageOptions: { globals: globals.browser } },
     { files: ['tests/**/*.mjs'], languageOptions: { globals: globals.node }, rules: { 'no-unused-vars': ['error', { varsIgnorePattern: '^_$' }] } },
 ];

@@ -124,7 +124,10 @@ const secret = 's'.repeat(32);
 const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
 const signers = {
     HS256: [secret, text => createHmac('sha256', secret).update(text).digest()],
-    ES256: [publicKey.export({ type: 'spki', format: 'pem' }), text => sign('sha256', text, { key: privateKey, dsaEncoding: 'ieee-p1363' })],
+    ES256: [
+        publicKey.export({ type: 'spki', format: 'pem' }),
+        text => sign('sha256', text, { key: privateKey, dsaEncoding: 'ieee-p1363' }),
+    ],
 };
 
 for (const [alg, [key, signText]] of Object.entries(signers)) test(`a JWT with ${alg} says who a page is and what it may do`, async () => {

@@ -91,7 +91,8 @@ internal sealed class Room
         var (taken, refused) = (new List<StateEntry>(), new List<StateEntry>());
         foreach (var entry in entries.Where(State.IsNews))
         {
-            var fits = (State.GrowthBy(entry) is var growth && (growth <= 0 || State.Characters + growth <= maxCharacters))
+            var growth = State.GrowthBy(entry);
+            var fits = (growth <= 0 || State.Characters + growth <= maxCharacters)
                 && _budget.HasRoomFor(State.CostOf(entry), KeepState > TimeSpan.Zero, isOwn);
             (fits ? taken : refused).Add(entry);
             if (!fits)
@@ -130,9 +131,11 @@ internal sealed class Room
     public void Tell(string author, string user, ServerMessage message, IReadOnlySet<string>? direct)
     {
         _counters.Direct += Plain.Send(message, Urgency.Broadcast, direct: direct);
-        if (News.Listeners > 0)
-            News.Add(RoomNotices.Broadcast(author, user, post: null, message.In(MessageFormat.Json).Span), author, Urgency.Broadcast,
-                direct: direct);
+        if (News.Listeners == 0)
+            return;
+
+        var item = RoomNotices.Broadcast(author, user, post: null, message.In(MessageFormat.Json).Span);
+        News.Add(item, author, Urgency.Broadcast, direct: direct);
     }
 
     /// <summary>Passes on what a plain client says, or that it has come or gone.</summary>

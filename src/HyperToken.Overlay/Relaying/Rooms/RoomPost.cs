@@ -52,14 +52,22 @@ internal sealed class RoomPost
 
     /// <summary>Reads what another relay has sent. The message is null for a post that is no longer kept.</summary>
     public static RoomPost Of(RoomBroadcast sent, ServerMessage? message, IReadOnlySet<string>? direct) =>
-        new(sent.Author, sent.User, sent.Place, sent.Post, message is null
-            ? default : message.In(MessageFormat.Json).Span) { Direct = direct };
+        new(sent.Author, sent.User, sent.Place, sent.Post, message is null ? default : message.In(MessageFormat.Json).Span)
+        {
+            Direct = direct,
+        };
 
     /// <summary>Whether a member with these positions has not been given the post.</summary>
     public bool IsAfter(IReadOnlyDictionary<ulong, ulong> places) => Place.Position > places.GetValueOrDefault(Place.Stream);
 
     /// <summary>Returns the post for another relay's history.</summary>
-    public RoomBroadcast ToCopy(string room) =>
-        new() { Room = room, Author = Author, User = User, Place = Place, Post = Numbers,
-            Message = UnsafeByteOperations.UnsafeWrap(Message) };
+    public RoomBroadcast ToCopy(string room) => new()
+    {
+        Room = room,
+        Author = Author,
+        User = User,
+        Place = Place,
+        Post = Numbers,
+        Message = UnsafeByteOperations.UnsafeWrap(Message),
+    };
 }

@@ -57,8 +57,8 @@ internal sealed class RoomSync(
         // Any relay would repeat the numbers of its previous start if they did not begin with the time.
         (queue.Source, _number) = (relay, Math.Max(_number + 1, (ulong)turn.Now.Micros));
         var known = rooms.All.Where(room => !room.State.IsEmpty).Select(room => room.Fingerprint).Take(PageBytes / sizeof(ulong));
-        Ask(new SyncMessage { Start = new SyncStart { Known = { known }, WantsHistory = start.IsLearning && !_hasHistory,
-            Offers = offers } }, turn);
+        var wish = new SyncStart { Known = { known }, WantsHistory = start.IsLearning && !_hasHistory, Offers = offers };
+        Ask(new SyncMessage { Start = wish }, turn);
     }
 
     private void Ask(SyncMessage message, RelayTurn turn)
@@ -100,9 +100,9 @@ internal sealed class RoomSync(
             queue.Want(asker, offers: false);
 
         var states = all.Where(room => !known.Contains(room.Fingerprint)).SelectMany(room => CopyOf(room, PageBytes, now));
-        var posts = (wish.WantsHistory ? all : []).SelectMany(
-            room => room.History.Posts.Select(post => Fit(post.ToCopy(room.Code))).ToArray());
-        var members = (wish.WantsHistory ? all : []).SelectMany(room => room.Members.All.Select(each => each.ToCopy(room.Code)).ToArray());
+        var wanted = wish.WantsHistory ? all : [];
+        var posts = wanted.SelectMany(room => room.History.Posts.Select(post => Fit(post.ToCopy(room.Code))).ToArray());
+        var members = wanted.SelectMany(room => room.Members.All.Select(each => each.ToCopy(room.Code)).ToArray());
         var pages = Pages.Of(members.Where(Fits), PageBytes).Select(page => new SyncPage { Members = { page } })
             .Concat(Pages.Of(states.Where(Fits), PageBytes).Select(page => new SyncPage { States = { page } }))
             .Concat(Pages.Of(posts, PageBytes).Select(page => new SyncPage { Posts = { page } }));
@@ -157,8 +157,8 @@ internal sealed class RoomSync(
         if (post is { Place: not null, Post: not null, Author.Length: > 0 }
             && (post.Message.IsEmpty || ClientMessage.TryRead(post.Message.Memory, out message) is null))
         {
-            room.History.Add(RoomPost.Of(post, message?.From(room.Members.Find(post.Author)?.Address ?? post.Author), direct: null),
-                mayWait: false, now);
+            var address = room.Members.Find(post.Author)?.Address ?? post.Author;
+            room.History.Add(RoomPost.Of(post, message?.From(address), direct: null), mayWait: false, now);
             rooms.Settle(room, now);
         }
         else
