@@ -49,7 +49,9 @@ public sealed class BusyPeerTests
         var heldUp = RunInActorAsync(relay.Relay, () => (earlier.Credit.Frames, later.Credit.Frames));
         pause.SetResult();
         await resumed;
-        await relay.Peer.BroadcastAsync("behind the others", new byte[1]);
+
+        // A plain broadcast would return as soon as there is room for it, before the peer has answered the earlier ones.
+        await relay.Peer.BroadcastAcknowledgedAsync("behind the others", new byte[1], TimeSpan.FromSeconds(30));
         caughtUp.SetResult();
 
         Assert.True(await stoodStill);

@@ -16,8 +16,8 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
     /// <summary>Rooms with more members at this relay get batches.</summary>
     private const int SmallRoom = 32;
 
-    /// <summary>The pause between batches, for each member at this relay. It is several times what a write takes.</summary>
-    private static readonly TimeSpan PausePerMember = TimeSpan.FromMicroseconds(100);
+    /// <summary>The pause between batches, for each member at this relay. A write takes a tenth of it.</summary>
+    private static readonly TimeSpan PausePerMember = TimeSpan.FromMicroseconds(200);
 
     private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(250);
 
