@@ -160,6 +160,8 @@ for (const [alg, [key, signText]] of Object.entries(signers)) test(`a JWT with $
     await ben.client.askRelay({ type: 'boo' });
     await toAnn({ ...frame, items: [{ start: [9, 1, 0], room: ann.client.room }, ...items] });
     await ben.client.askRelay({ type: 'boo', targetPeerId: ann.client.id, broadcast: [9, 1] });
+    const file = { file: 1, type: 'boo', size: 1, part: 'AA==', isBroadcast: true };
+    await ben.client.askRelay({ type: 'hypertoken:file', targetPeerId: ann.client.id, payload: file });
     await toAnn({ type: 'end', payload: 1, user: 'admin' });
     await ann.until(() => ann.payloads('end').length === 1);
 

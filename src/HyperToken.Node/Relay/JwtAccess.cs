@@ -1,6 +1,7 @@
 using System.Security.Claims;
 using System.Security.Cryptography;
 using System.Text;
+using ADRaffy.ENSNormalize;
 using HyperToken.Configuration;
 using HyperToken.Node.CommandLine;
 using HyperToken.Relay.Clients;
@@ -52,10 +53,10 @@ internal sealed class JwtAccess(string keyFile, string? issuer, string? audience
         if (await Handler.ValidateTokenAsync(text, rules) is not { IsValid: true, SecurityToken: JsonWebToken token })
             return null;
 
-        // An empty list leaves no claim, but must not count as a missing one.
+        // An empty list leaves no claim, but must not count as a missing one. Without ICU, .NET does not normalize names.
         IEnumerable<Claim> RoomsFor(string right) => token.Claims
             .Where(claim => claim.Type == (token.TryGetPayloadValue<object>(right, out _) ? right : Enter))
-            .Select(claim => new Claim(right, claim.Value));
+            .Select(claim => new Claim(right, ENSNormalize.NF.NFC(claim.Value)));
 
         Claim[] claims =
             [.. token.Claims.Where(claim => claim.Type == "sub"), .. RoomsFor(Enter), .. RoomsFor(Publish), .. RoomsFor(Write)];

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 
@@ -36,6 +37,14 @@ internal static class JsonText
 
         var text = new byte[raw.Length];
         return Encoding.UTF8.GetString(text.AsSpan(0, Unescape(raw, text)));
+    }
+
+    /// <summary>Returns a string of a document. Lone surrogates are replaced.</summary>
+    public static string Read(JsonElement text)
+    {
+        var reader = new Utf8JsonReader(JsonMarshal.GetRawUtf8Value(text));
+        reader.Read();
+        return Read(reader);
     }
 
     /// <summary>Resolves the escapes of a string. Lone surrogates are replaced.</summary>

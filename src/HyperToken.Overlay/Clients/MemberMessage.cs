@@ -83,7 +83,8 @@ internal static class MemberMessage
         fields.TryGetProperty("me", out var me) && me.ValueKind != JsonValueKind.Null ? me.GetRawText() : "",
         fields.TryGetProperty("rank", out var rank) && rank.ValueKind != JsonValueKind.Null ? rank.GetDouble() : 0);
 
-    private static string TextOf(JsonElement text) => text.GetString() ?? throw new FormatException();
+    private static string TextOf(JsonElement text) =>
+        text.ValueKind == JsonValueKind.String ? JsonText.Read(text) : throw new FormatException();
 
     private static T? Read<T>(ClientMessage message, int maxBytes, Func<JsonElement, T?> read)
         where T : class

@@ -172,8 +172,8 @@ internal sealed class ClientEndpoint
         var connection = context.Features.GetRequiredFeature<ClientConnection>();
         (connection.Traits, connection.ModuleVersion) = (traits, ModuleVersionOf(context.Request));
 
-        // No user can take over the session of another.
-        connection.Session = SessionOf(context.Request) is { } session ? $"{session.Length} {session}{traits.User}" : null;
+        // A client that resumed would keep rights that the application may have withdrawn since.
+        connection.Session = guard is null ? SessionOf(context.Request) : null;
         connection.HasClaims = context.Request.Query["hypertoken-claims"].FirstOrDefault() == "1";
         _relay.Tell(new RelayActor.Connected(connection), ActorRefs.NoSender);
         var end = await ReadAsync(socket, connection, guard, HostStop.Of(context)).ConfigureAwait(false);

@@ -58,6 +58,8 @@ public sealed class RoomAccessRequest(HttpContext http, string? code)
     public bool Is(string name)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return code is not null && (code == RoomCode.Of(name) || code == RoomCode.OfExact(name));
+
+        // Otherwise a name that spells the hash of another would open that room.
+        return code is not null && code == (RoomCode.IsHash(code) ? RoomCode.OfExact(name) : RoomCode.Of(name));
     }
 }

@@ -32,7 +32,7 @@ internal sealed class RoomGuard(RelayMemory memory, HttpContext http, Func<RoomA
         if (code is null)
             return message;
 
-        var name = MemberMessage.ReadExactName(message) is { } said && RoomCode.OfExact(said) == code ? said : null;
+        var name = MemberMessage.ReadExactName(message) is { } said && RoomCode.HashOf(said) == code ? said : null;
         return message.With(await AskAsync(new RoomAccessRequest(http, code) { ExactName = name, IsNew = isNew }).ConfigureAwait(false));
     }
 

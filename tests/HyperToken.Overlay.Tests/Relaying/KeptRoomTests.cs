@@ -97,6 +97,48 @@ public sealed class KeptRoomTests
     }
 
     [Fact]
+    public void A_member_that_returns_to_a_deserted_room_does_not_say_everything_again()
+    {
+        var sleeper = Enter(_x, Lasting);
+        sleeper.Write("score", "41");
+        sleeper.Broadcast();
+        Run(15);
+        Enter(_y).Leave();
+        Run(1);
+        sleeper.Break(isNoticed: true);
+        Run(15);
+
+        var newcomer = Enter(_x);
+        sleeper.Connect(_x);
+        Run(1);
+
+        Assert.Equal([$"joined {sleeper.Id}"], newcomer.Events);
+        Assert.Empty(newcomer.Heard);
+    }
+
+    [Fact]
+    public void Server_code_hears_nobody_outside_its_room()
+    {
+        var server = new VirtualPage(_network, _x, Wish, new ClientTraits { IsServer = true });
+        var (member, outsider) = (Enter(_y), Enter(_y, new RoomWish("OTHER")));
+        outsider.Client.SendTo(server.Id, "number", "1"u8);
+        member.Client.SendTo(server.Id, "number", "2"u8);
+        Run(1);
+
+        Assert.Equal([member.Id], server.Heard.Keys);
+    }
+
+    [Fact]
+    public void A_key_with_a_lone_surrogate_costs_no_other_write()
+    {
+        var (writer, reader) = (Enter(_x), Enter(_y));
+        writer.Send("""{"type":"room:write","entries":[["\ud83d",1,"1"],["score",1,"5"]]}"""u8.ToArray());
+        Run(1);
+
+        Assert.Equal("5", reader.View.State.Find("score")?.Value);
+    }
+
+    [Fact]
     public void A_member_is_told_how_much_the_history_no_longer_has()
     {
         Start(new RoomSettings { HistoryBytes = 2000 });

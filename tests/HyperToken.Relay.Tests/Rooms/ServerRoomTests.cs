@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
+using HyperToken.Overlay.Relaying;
 using HyperToken.Relay.Clients;
 using HyperToken.Relay.Rooms;
 using HyperToken.Relay.Tests.Clients;
 using HyperToken.Relay.Tests.Overlay;
+using Microsoft.AspNetCore.Http;
 
 namespace HyperToken.Relay.Tests.Rooms;
 
@@ -105,6 +107,13 @@ public sealed class ServerRoomTests
     }
 
     [Fact]
+    public void A_name_that_spells_the_hash_of_a_room_is_not_that_room()
+    {
+        var request = new RoomAccessRequest(new DefaultHttpContext(), RoomCode.OfExact("Doc 17"));
+        Assert.Equal((true, false, false), (request.Is("Doc 17"), request.Is("doc 17"), request.Is(request.Code!)));
+    }
+
+    [Fact]
     public async Task The_application_decides_who_enters_and_a_failure_lets_nobody_in()
     {
         await using var relay = await TestRelay.StartAsync(TestRelay.Lenient with
@@ -116,7 +125,7 @@ public sealed class ServerRoomTests
         await using var broken = await relay.Peer.JoinRoomAsync("broken");
         using var client = await relay.ConnectAsync();
 
-        await client.SendAsync("""{"type":"room:join","roomCode":"broken"}""");
+        await client.SendAsync("""{"type":"room:join","roomCode":"broken","name":"\ufffe"}""");
         Assert.Contains("may not enter", await client.ReadTextAsync());
         await client.SendAsync("""{"type":"room:join","roomCode":"stage"}""");
         await client.ReadUntilAsync("room:joined");

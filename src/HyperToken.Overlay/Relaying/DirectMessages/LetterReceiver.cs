@@ -66,7 +66,8 @@ internal sealed class LetterReceiver(
     {
         var isNeighbour = letter.Room == (receiver.Room ?? "");
         var isEcho = letter.Client == receiver.Id;
-        if (receiver.Permit is { } permit && !isEcho && !(isNeighbour && permit.MayEnter))
+        var isShielded = receiver.Permit is not null || receiver.Traits.IsServer;
+        if (isShielded && !isEcho && (!isNeighbour || receiver.Permit?.MayEnter == false))
         {
             counters.Forbidden++;
         }
@@ -86,6 +87,10 @@ internal sealed class LetterReceiver(
 
     private void Open(Letter letter, RemoteRelay relay)
     {
+        // Released relays name no room.
+        if (letter.Room.Length == 0)
+            letter.Room = relay.Clients.GetValueOrDefault(letter.Client)?.Room ?? "";
+
         if (letter.IsSync)
             sync.Add(relay, letter.Message);
         else if (RemoteMessage.TryRead(letter.Client, letter.Message.Memory, relay.Id, settings.MaxUnpackedBytes) is not { } message)

@@ -33,7 +33,7 @@ internal sealed class MemberRequests(
 
         var isKnown = known?.Members.Find(entry.Id) is not null;
         var hasLeft = known?.Members.HasLeft(entry.Id) == true;
-        var heard = known?.History.LastOf(entry.Id, entry.Stay) ?? (isKnown || hasLeft ? 0 : null);
+        var heard = known?.History.LastOf(entry.Id, entry.Stay) ?? (isKnown ? 0 : null);
         var member = new MemberState
         {
             Id = entry.Id,

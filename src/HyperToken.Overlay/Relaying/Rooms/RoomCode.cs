@@ -37,11 +37,17 @@ internal static partial class RoomCode
     /// <summary>Returns the code for a page's option <c>room</c>, or null if the text cannot be one.</summary>
     public static string? Of(string room) => EnvelopeFields.NormalRoomCode(WithoutDash().Replace(room, "$1-$2"));
 
-    /// <summary>Returns the code for a page's option <c>exactRoom</c>: the 128-bit FNV-1a hash of the name.</summary>
-    public static string OfExact(string name)
+    /// <summary>Returns the code for a page's option <c>exactRoom</c>.</summary>
+    public static string OfExact(string name) => HashOf(name.Normalize());
+
+    /// <summary>Whether a code has the form of <see cref="HashOf"/>, which leaves out leading zeros.</summary>
+    public static bool IsHash(string code) => code is ['X', '-', ..] && code.Length > 18 && code[2..].All(char.IsAsciiHexDigit);
+
+    /// <summary>Returns the code for a name in NFC: its 128-bit FNV-1a hash.</summary>
+    public static string HashOf(string name)
     {
         var hash = new UInt128(0x6c62272e07bb0142, 0x62b821756295c58d);
-        foreach (var value in Encoding.UTF8.GetBytes(name.Normalize()))
+        foreach (var value in Encoding.UTF8.GetBytes(name))
             hash = (hash ^ value) * ((UInt128.One << 88) + 315);
 
         return "X-" + hash.ToString("X", CultureInfo.InvariantCulture);

@@ -233,6 +233,7 @@ internal sealed class RoomList(
         if (room.IsDeserted)
         {
             room.History.Clear();
+            room.State.DropSnapshot();
             room.News.Flush();
             room.EndsAt = Instant.Min(room.EndsAt, now + room.KeepState);
             isOver = room.EndsAt <= now || !room.IsLasting;

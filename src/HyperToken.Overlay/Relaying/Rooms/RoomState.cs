@@ -94,7 +94,14 @@ internal sealed class RoomState
 
         while (_deleted.Count > MaxDeleted || _deletedCharacters > MaxCharacters)
             Remove(_deleted.Min!.Key);
+
+        // A dictionary keeps the memory of removed entries, which no budget counts.
+        if (_entries.Capacity > 64 + (4 * _entries.Count))
+            _entries.TrimExcess();
     }
+
+    /// <summary>Frees the <see cref="Snapshot"/> of a room that nobody is in.</summary>
+    public void DropSnapshot() => _snapshot = null;
 
     /// <summary>Forgets a key, as if it had never been written.</summary>
     public void Remove(string key)

@@ -53,15 +53,8 @@ internal sealed class RoomView(IRoomClientOutput output)
     }
 
     /// <summary>Returns a field if it is a text. Clients write whole messages, so nothing in them is sure to be of its kind.</summary>
-    public static string? TextOf(JsonElement fields, string name)
-    {
-        if (FieldOf(fields, name) is not { ValueKind: JsonValueKind.String } text)
-            return null;
-
-        var reader = new Utf8JsonReader(JsonMarshal.GetRawUtf8Value(text));
-        reader.Read();
-        return JsonText.Read(reader);
-    }
+    public static string? TextOf(JsonElement fields, string name) =>
+        FieldOf(fields, name) is { ValueKind: JsonValueKind.String } text ? JsonText.Read(text) : null;
 
     public void BeginEntry()
     {

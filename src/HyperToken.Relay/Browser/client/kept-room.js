@@ -72,7 +72,7 @@ export class KeptRoom {
     this.#takeHead(answer);
     client.outbox.putBack(client.speech, heard, heardAt);
     client.state.compare(this.#snapshot.splice(0));
-    this.list.replace(members, hasLeft, heard === undefined);
+    this.list.replace(members, hasLeft, heard === undefined && !hasLeft);
     this.publish();
   }
 

@@ -16,7 +16,7 @@ export class Outbox {
       return Object.assign(older, entry).sent;
     }
 
-    if (this.#size + entry.text.length > MAX_WAITING)
+    if (entry.text && this.#size + entry.text.length > MAX_WAITING)
       return failure(new Error("Too much waits for the relay."));
 
     this.#size += entry.text.length;

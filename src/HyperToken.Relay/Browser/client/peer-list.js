@@ -237,7 +237,7 @@ export class PeerList {
     else if (kind?.startsWith?.("webrtc-"))
       peer?.signal(payload);
     else if (type === "hypertoken:file" && peer?.isCurrent)
-      peer.files.take(payload);
+      peer.files.take({ file: payload.file, at: payload.at, part: payload.part });
     else
       this.#heardPlain(peer, from, kind && "payload" in payload ? payload : message, !targetPeerId);
   }
