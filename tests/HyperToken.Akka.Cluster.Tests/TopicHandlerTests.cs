@@ -51,10 +51,12 @@ public sealed class TopicHandlerTests : IAsyncLifetime
     {
         await StartAsync<Broken>();
         await Topics.PublishAsync("orders", new Order(7));
+
+        // Asking fails until the group has formed, which its first attempt shows.
+        await JournalReadsAsync("scope 1 disposed", "scope 2 disposed");
         await Patience.UntilAsync(async () => await Topics.Subscriptions.FailedAsync(Group) is [{ IsParked: true }], "the order is parked");
         var parked = Assert.Single(await Topics.Subscriptions.FailedAsync(Group));
         Assert.Equal((2, "InvalidOperationException: No database in scope 2."), (parked.Attempts, parked.Cause));
-        await JournalReadsAsync("scope 1 disposed", "scope 2 disposed");
     }
 
     [Fact]

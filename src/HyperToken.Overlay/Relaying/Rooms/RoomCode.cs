@@ -1,12 +1,11 @@
 using System.Globalization;
 using System.Text;
-using System.Text.RegularExpressions;
 using HyperToken.Overlay.Clients;
 
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>Creates room codes: two groups of four unambiguous characters, such as <c>K7QF-3MXA</c>.</summary>
-internal static partial class RoomCode
+internal static class RoomCode
 {
     private const string Alphabet = "ABCDEFGHJKMNPQRSTUVWXYZ23456789";
     private const int Length = 9;
@@ -35,7 +34,13 @@ internal static partial class RoomCode
         && code.Remove(Dash, 1) is var characters && characters.All(Alphabet.Contains) && characters.Distinct().Count() > 2;
 
     /// <summary>Returns the code for a page's option <c>room</c>, or null if the text cannot be one.</summary>
-    public static string? Of(string room) => EnvelopeFields.NormalRoomCode(WithoutDash().Replace(room, "$1-$2"));
+    public static string? Of(string room)
+    {
+        // People may type a code without its hyphen, or with a space.
+        var bare = room.Length == Length && room[Dash] == ' ' ? room.Remove(Dash, 1) : room;
+        var lacksDash = bare.Length == Length - 1 && bare.All(character => char.IsAsciiLetterOrDigit(character) || character == '_');
+        return EnvelopeFields.NormalRoomCode(lacksDash ? bare.Insert(Dash, "-") : room);
+    }
 
     /// <summary>Returns the code for a page's option <c>exactRoom</c>.</summary>
     public static string OfExact(string name) => HashOf(name.Normalize());
@@ -52,7 +57,4 @@ internal static partial class RoomCode
 
         return "X-" + hash.ToString("X", CultureInfo.InvariantCulture);
     }
-
-    [GeneratedRegex(@"^(\w{4}) ?(\w{4})\z", RegexOptions.ECMAScript)]
-    private static partial Regex WithoutDash();
 }
