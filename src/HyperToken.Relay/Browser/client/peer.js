@@ -287,7 +287,9 @@ export class Peer {
   #handle(item) {
     const { hello, start, profile, want, bye } = item;
     const { isChecked, kept, peers, presence, room, speech, state } = this.#client;
-    if (profile && !this.isMember)
+    if (this.isMember && (hello || start))
+      this.member.hearGreeting();
+    else if (profile && !this.isMember)
       this.member.hear(profile, item.room);
 
     // Links go round the relay's checks.

@@ -66,7 +66,10 @@ export class Presence {
     this.updateSoon();
   }
 
-  /** Asks the members for their profiles: all of a small room, and two of a large one. */
+  /**
+   * Asks the members for their profiles: all of a small room, and two of a large one. In a small room it also waits for those that the
+   * relay has named, so that all know this client when it is ready.
+   */
   arrive() {
     if (this.#rank !== null)
       return;
@@ -74,6 +77,9 @@ export class Presence {
     const members = this.#members;
     const asked = members.length > SMALL_GROUP ? members.sort(() => Math.random() - 0.5).slice(0, this.#client.room ? 2 : 0) : members;
     members.forEach(({ member }) => member.wasBefore = true);
+    if (this.#client.kept.size <= SMALL_GROUP + 1)
+      asked.push(...this.#client.peers.audience.filter(peer => peer.isMember && peer.link));
+
     this.end();
     this.arrived = new Promise(resolve => this.#arrival = { resolve, asked, since: Date.now() });
     asked.filter(peer => !peer.held).forEach(peer => peer.greet());
@@ -130,7 +136,7 @@ export class Presence {
 
   #isAnswered() {
     const { asked, since } = this.#arrival;
-    const here = asked.filter(peer => this.#members.includes(peer) && !peer.leftAt);
+    const here = asked.filter(peer => peer.isHere && !peer.leftAt);
     const answers = here.filter(({ member }) => member.heardAt >= since).length;
     const waited = Date.now() - since;
     return this.#client.state.isAwaited ? waited > PATIENCE : answers === here.length || waited > (answers > 0 ? ANSWERS_LIMIT : FIRST_ANSWER_LIMIT);
@@ -187,6 +193,12 @@ export class Member {
       this.emit("changed", { id: this.#peer.id, me: this.me });
 
     this.#client.state.fetch();
+    this.#client.presence.updateSoon();
+  }
+
+  /** A member's profile comes from the relay, so its greeting says only that it knows this client. */
+  hearGreeting() {
+    this.heardAt = Date.now();
     this.#client.presence.updateSoon();
   }
 
