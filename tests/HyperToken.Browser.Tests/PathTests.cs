@@ -47,7 +47,9 @@ public sealed class PathTests(Browser browser) : PageTests(browser)
         });
     }
 
+    /// <summary>On a busy machine, Firefox has named such a path <c>direct</c>. The cause is not known.</summary>
     [BrowserFact(NeedsTurn = true)]
+    [Trait("Firefox", "Nightly")]
     public async Task A_turn_server_should_carry_messages_where_no_direct_path_exists()
     {
         using var turn = await LeaveOnlyTurnAsync();
