@@ -42,13 +42,13 @@ public sealed class RelayClient
     /// <summary>The key from which its id was made, or null if it knows nothing of rooms that relays keep.</summary>
     internal string? Key { get; init; }
 
-    /// <summary>Who it is in its room, if the relays keep that for it. It must not be changed.</summary>
+    /// <summary>Its record as a member, if the relays keep its room for it. It must not be changed.</summary>
     internal MemberState? Member { get; set; }
 
     /// <summary>Whether it gets its room's news. After a loss of its connection, it gets none until it has named its positions.</summary>
     internal bool IsListening { get; set; }
 
-    /// <summary>What the application allows it where it is, or null if the application decides nothing.</summary>
+    /// <summary>Its rights in its present room or the lobby, or null if the application decides nothing.</summary>
     internal RoomPermit? Permit { get; set; }
 
     /// <summary>How it has gone, or would if it went now.</summary>
@@ -90,7 +90,7 @@ public sealed class RelayClient
     internal void Send(MessageBatch messages, int except = -1) => Port.Send(messages, except, Format);
 }
 
-/// <summary>What a client has said or shown as it connected.</summary>
+/// <summary>The abilities, user and rights with which a client has connected.</summary>
 internal sealed record ClientTraits
 {
     /// <summary>Whether it can have the relays keep its room.</summary>
@@ -105,7 +105,7 @@ internal sealed record ClientTraits
     /// <summary>The authenticated user, or empty.</summary>
     public string User { get; init; } = "";
 
-    /// <summary>What the application allows it outside rooms, or null if the application decides nothing.</summary>
+    /// <summary>Its rights outside rooms, or null if the application decides nothing.</summary>
     public RoomPermit? Lobby { get; init; }
 
     public bool StartsInLobby => !SkipsLobby && Lobby?.MayEnter != false;

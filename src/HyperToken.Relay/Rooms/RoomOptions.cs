@@ -9,7 +9,7 @@ public sealed record RoomOptions
     /// <summary>Whether the name is a page's <c>exactRoom</c>, in which case counts. Otherwise it is a page's <c>room</c>.</summary>
     public bool IsExact { get; init; }
 
-    /// <summary>Who this member is, as pages get it with <c>joined</c>: at most 16,384 characters of JSON.</summary>
+    /// <summary>This member's profile, as pages get it with <c>joined</c>: at most 16,384 characters of JSON.</summary>
     public object? Me { get; init; }
 
     /// <summary>The user that pages see, at most 256 characters. Give it one that no real user has, so that pages can trust it.</summary>

@@ -6,7 +6,7 @@ using static HyperToken.Overlay.Tests.Relaying.RelayComponentTests;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 
-/// <summary>What relays keep of a room, what that costs, and where it ends.</summary>
+/// <summary>Relays keep a room's members, state and history, at one message for each member and within their limits.</summary>
 public sealed class KeptRoomTests
 {
     private static readonly RoomWish Wish = new("ROOM");

@@ -6,7 +6,7 @@ using HyperToken.Overlay.Tests.Support;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 
-/// <summary>A member of a room in virtual time. What is on its connection takes time, and is lost when that breaks.</summary>
+/// <summary>A member of a room in virtual time. Its messages take time, and are lost when its connection breaks.</summary>
 internal sealed class VirtualPage : IRoomClientOutput
 {
     private readonly VirtualNetwork _network;
@@ -36,7 +36,7 @@ internal sealed class VirtualPage : IRoomClientOutput
     /// <summary>The payloads that it has heard, by their senders.</summary>
     public Dictionary<string, List<int>> Heard { get; } = [];
 
-    /// <summary>Who has joined, changed and left, what it has missed, and what was refused.</summary>
+    /// <summary>The arrivals, changes, departures, losses and refusals that it was told of.</summary>
     public List<string> Events { get; } = [];
 
     /// <summary>The state when it first entered.</summary>

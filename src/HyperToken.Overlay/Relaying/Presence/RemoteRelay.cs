@@ -72,7 +72,7 @@ internal sealed class RemoteClient
     /// <summary>The client's room, or null.</summary>
     public string? Room { get; set; }
 
-    /// <summary>Who it is in its room, if the relays keep that for it.</summary>
+    /// <summary>Its record as a member, if the relays keep its room for it.</summary>
     public MemberState? Member { get; set; }
 }
 

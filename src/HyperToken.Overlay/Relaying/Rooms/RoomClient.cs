@@ -36,7 +36,7 @@ internal sealed class RoomClient
     /// <summary>Whether it is connected, and the relay has let it in.</summary>
     public bool IsInside { get; private set; }
 
-    /// <summary>What it knows of the room.</summary>
+    /// <summary>Its view of the room.</summary>
     public RoomView View => _view;
 
     /// <summary>Notes that the connection has ended. The next one begins with a welcome.</summary>
@@ -174,7 +174,7 @@ internal sealed class RoomClient
 /// <param name="Code">The room.</param>
 internal sealed record RoomWish(string Code)
 {
-    /// <summary>Who it is, in JSON.</summary>
+    /// <summary>Its <c>me</c>, in JSON.</summary>
     public string Me { get; init; } = "null";
 
     public bool WantsList { get; init; } = true;

@@ -6,7 +6,7 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>What a <see cref="RoomClient"/> knows of its room: the others, the state, and how far it has heard each author.</summary>
+/// <summary>A <see cref="RoomClient"/>'s view of its room: the others, the state, and how far it has heard each author.</summary>
 internal sealed class RoomView(IRoomClientOutput output)
 {
     /// <summary>More than a relay's history holds, so that nothing that it replays is heard twice.</summary>
