@@ -3,17 +3,19 @@ name: hypertoken
 
 x-node: &node
   image: hypertoken
-  build:
-    context: ..
-    dockerfile: docker/Dockerfile
+  pull_policy: never
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   secrets: [network-secret, admin-token]
 
 services:
+  # Only this service builds the image. Compose would run several builds of it at once, and fail.
   relay1:
     <<: *node
+    build:
+      context: ..
+      dockerfile: docker/Dockerfile
     command: >-
       relay --name relay1 --join ws://relay2:3000 --secret-file /run/secrets/network-secret
       --admin 0.0.0.0:9100 --admin-token-file /run/secrets/admin-token
@@ -24,6 +26,7 @@ services:
 
   relay2:
     <<: *node
+    depends_on: [relay1]
     command: >-
       relay --name relay2 --join ws://relay1:3000 --secret-file /run/secrets/network-secret
       --admin 0.0.0.0:9100 --admin-token-file /run/secrets/admin-token
@@ -33,6 +36,7 @@ services:
 
   peer:
     <<: *node
+    depends_on: [relay1]
     command: >-
       peer --join ws://relay1:3000 --join ws://relay2:3000 --secret-file /run/secrets/network-secret
       --admin 0.0.0.0:9100 --admin-token-file /run/secrets/admin-token

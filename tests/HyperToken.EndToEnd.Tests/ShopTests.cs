@@ -94,7 +94,7 @@ public sealed partial class ShopTests : IDisposable
         }
 
         IEnumerable<string> Bills() =>
-            _lines.Select(line => line.Split(" bills ")).Where(parts => parts.Length == 2).Select(parts => parts[1]);
+            _lines.Select(line => line.Split(" bills ")).Where(parts => parts.Length == 2).Select(parts => parts[1].Split(" (")[0]);
     }
 
     [Fact]

@@ -8,6 +8,9 @@ namespace Shop;
 /// <summary>Starts every process of the shop on this machine, and ends them in order. In production a container platform does that.</summary>
 internal static class Launcher
 {
+    /// <summary>Tells a process that the launcher has started it.</summary>
+    public const string Flag = "--launched=true";
+
     private static readonly string Secret = Convert.ToHexString(RandomNumberGenerator.GetBytes(16));
 
     /// <param name="first">The first of four ports: three for the nodes' web servers, and one through which nodes join the cluster.</param>
@@ -29,12 +32,12 @@ internal static class Launcher
         try
         {
             // The others join the cluster through the first node. If they came before it, they would try again only after some seconds.
-            processes.Add(Start("service", "node 1", $"--urls={urls[0]}", $"--cluster-port={port + 3}", $"--seed-port={port + 3}"));
+            processes.Add(StartNode(0, clusterPort: port + 3));
             await ReadyAsync(urls[0], stop.Token);
-            processes.Add(Start("service", "node 2", $"--urls={urls[1]}", "--cluster-port=0", $"--seed-port={port + 3}"));
-            processes.Add(Start("service", "node 3", $"--urls={urls[2]}", "--cluster-port=0", $"--seed-port={port + 3}"));
+            processes.Add(StartNode(1, clusterPort: 0));
+            processes.Add(StartNode(2, clusterPort: 0));
             await Task.WhenAll(urls.Select(url => ReadyAsync(url, stop.Token)));
-            processes.Add(Start("warehouse", "warehouse", $"--nodes={string.Join(' ', urls).Replace("http", "ws", StringComparison.Ordinal)}"));
+            processes.Add(Start("warehouse", "warehouse", $"--nodes={string.Join(' ', urls.Select(AsWebSocket))}"));
             Console.WriteLine($"The shop is open. Each node has the page: {string.Join(" ", urls)}\nPress Ctrl+C to close the shop.");
             await Task.Delay(Timeout.Infinite, stop.Token);
         }
@@ -46,6 +49,10 @@ internal static class Launcher
 
         return 0;
 
+        Process StartNode(int index, int clusterPort) => Start(
+            "service", $"node {index + 1}", $"--urls={urls[index]}", $"--HyperToken:Address={AsWebSocket(urls[index])}",
+            $"--cluster-port={clusterPort}", $"--seeds=127.0.0.1:{port + 3}", "--akka-log=ERROR");
+
         void End(PosixSignalContext signal)
         {
             signal.Cancel = true;
@@ -53,17 +60,14 @@ internal static class Launcher
         }
     }
 
+    private static string AsWebSocket(string url) => url.Replace("http", "ws", StringComparison.Ordinal);
+
     private static Process Start(string role, string name, params string[] settings)
     {
-        var start = new ProcessStartInfo("dotnet", [typeof(Launcher).Assembly.Location, role, $"--name={name}", .. settings])
+        var start = new ProcessStartInfo("dotnet", [typeof(Launcher).Assembly.Location, role, Flag, $"--name={name}", .. settings])
         {
             RedirectStandardInput = true,
-            Environment =
-            {
-                ["secret"] = Secret,
-                ["Logging__LogLevel__Microsoft"] = "Warning",
-                ["Logging__LogLevel__Microsoft.Extensions.Diagnostics.HealthChecks"] = "None",
-            },
+            Environment = { ["network-secret"] = Secret },
         };
         var process = Process.Start(start)!;
         Console.WriteLine($"{name} is process {process.Id}");

@@ -1,12 +1,16 @@
+using HyperToken;
+
 namespace Shop;
 
 /// <summary>Stands in for a database session, such as a <c>DbContext</c>. It is scoped, so each message gets its own.</summary>
 internal sealed class Ledger(IConfiguration settings)
 {
     /// <summary>An order can come again after a crash. A real ledger makes its id a unique key, so that nobody pays twice.</summary>
-    public Task ChargeAsync(Order order, decimal amount, CancellationToken cancellationToken)
+    public Task ChargeAsync(Confirmable<Order> message, decimal amount, CancellationToken cancellationToken)
     {
-        var line = FormattableString.Invariant($"{settings["name"]} bills {order.Customer}: {amount:0.00} for {order.Article}");
+        var order = message.Message;
+        var line = FormattableString.Invariant(
+            $"{settings["name"]} bills {order.Customer}: {amount:0.00} for {order.Article} ({Order.Describe(message)})");
         return Console.Out.WriteLineAsync(line.AsMemory(), cancellationToken);
     }
 }

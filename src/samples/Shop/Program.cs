@@ -6,10 +6,14 @@ if (args is not ["service" or "warehouse", ..])
 using IHost host = args[0] == "service" ? Service.Create(args) : Warehouse.Create(args);
 
 // The launcher holds the other end of the input. It closes it to end this process, and the system does so if the launcher is killed.
-_ = Task.Run(() =>
+if (args.Contains(Launcher.Flag))
 {
-    Console.In.ReadToEnd();
-    host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
-});
+    _ = Task.Run(() =>
+    {
+        Console.In.ReadToEnd();
+        host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+    });
+}
+
 await host.RunAsync();
 return 0;

@@ -1,7 +1,13 @@
 using Akka.Actor;
+using Akka.Cluster;
 using Akka.Hosting;
+using HyperToken;
 using HyperToken.Clustering;
+#if PETABRIDGE_CMD
+using HyperToken.Commands;
+#endif
 using HyperToken.Relay;
+using HyperToken.Relay.Admin;
 using HyperToken.Serializers;
 using HyperToken.Topics;
 
@@ -13,28 +19,40 @@ internal static class Service
     public static WebApplication Create(string[] args)
     {
         var builder = WebApplication.CreateBuilder(args);
-        var (name, url) = (builder.Configuration["name"]!, builder.Configuration["urls"]!);
+        var settings = builder.Configuration;
+        settings.AddShopDefaults();
+        var name = settings["name"] ??= Environment.MachineName;
         builder.Services.AddHealthChecks();
         builder.Services.AddSingleton<PriceList>().AddScoped<Ledger>();
         builder.Services.AddAkka("shop", akka => akka
             .AddHocon($$"""
-                akka {
-                  loglevel = ERROR
-                  actor.provider = cluster
-                  remote.dot-netty.tcp { hostname = 127.0.0.1, port = {{builder.Configuration["cluster-port"]}} }
-                  cluster.seed-nodes = ["akka.tcp://shop@127.0.0.1:{{builder.Configuration["seed-port"]}}"]
-                }
-                hypertoken { strategy = hybrid, supernode.permanent = on, network-secret = "{{builder.Configuration["secret"]}}" }
+                akka.loglevel = {{settings["akka-log"] ?? "WARNING"}}
+                hypertoken { strategy = hybrid, supernode.permanent = on }
+                {{settings.ClusterHocon()}}
+                {{settings.SecretHocon()}}
                 """, HoconAddMode.Prepend)
             .WithHyperion<IShopEvent>()
-            .WithTopicHandler<PriceList, Price>(Price.Topic, new())
+            .WithTopicHandler<PriceList, Price>(Price.Topic, new() { Start = SubscriptionStart.Beginning })
             .WithTopicHandler<Billing, Order>(Order.Topic, Billing.Options)
-            .WithActors((system, registry) => registry.Register<OrderBook>(system.ActorOf(Props.Create(() => new OrderBook(name)), "orders"))));
-        builder.Services.AddHyperToken(options => options.Address = url.Replace("http", "ws", StringComparison.Ordinal));
+            .WithTopicHandler<Journal, Order>(Order.Topic, Journal.Options)
+#if PETABRIDGE_CMD
+            .WithHyperTokenCommands()
+#endif
+            .WithActors((system, registry) =>
+            {
+                registry.Register<OrderBook>(system.ActorOf(Props.Create(() => new OrderBook(name)), "orders"));
+                Cluster.Get(system).RegisterOnMemberUp(() => Console.WriteLine($"{name} has joined the cluster"));
+            }));
+        builder.Services.AddHyperToken();
+        if (settings["admin"] is { } admin)
+            builder.Services.AddHyperTokenAdmin(AdminSettings.Parse(admin, settings.Words("admin-token")[0]));
 
         var app = builder.Build();
+        app.Lifetime.ApplicationStopping.Register(() => Console.WriteLine($"{name} is stopping"));
+        app.Lifetime.ApplicationStopped.Register(() => Console.WriteLine($"{name} has stopped"));
         app.UseHyperTokenRelay();
         app.MapHealthChecks("/ready");
+        app.MapHealthChecks("/health", new() { Predicate = check => !check.Tags.Contains("ready") });
         app.MapGet("/", () => Results.File(Path.Combine(AppContext.BaseDirectory, "page.html"), "text/html"));
         app.MapGet("/orders", (IRequiredActor<OrderBook> book) => book.ActorRef.Ask<Order[]>(new OrderBook.Recall()));
         app.MapPost("/orders/{article}", async (string article, string? customer, ActorSystem system) =>

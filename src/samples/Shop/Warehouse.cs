@@ -15,10 +15,11 @@ internal static class Warehouse
     {
         var builder = Host.CreateApplicationBuilder(args);
         var settings = builder.Configuration;
+        settings.AddShopDefaults();
         builder.Services.AddAkka("warehouse", akka => akka
             .AddHocon($$"""
                 akka.loglevel = ERROR
-                hypertoken.network-secret = "{{settings["secret"]}}"
+                {{settings.SecretHocon()}}
                 hypertoken.broadcast.catch-up = on      # hear of orders that were taken before it came
                 """, HoconAddMode.Prepend)
             .WithHyperion<IShopEvent>()
@@ -27,22 +28,26 @@ internal static class Warehouse
                 var peer = await system.HyperToken().StartPeerAsync(new PeerOptions { Keys = KeyPair.Generate() });
                 var topics = await HyperTokenTopics.StartAsync(peer);
                 system.ActorOf(Props.Create(() => new Packer(peer, topics)));
-                await SeedKeeper.StartAsync(peer, new SeedOptions { Sources = [.. settings["nodes"]!.Split(' ').Select(SeedSource.Parse)] });
+                await SeedKeeper.StartAsync(peer, new SeedOptions { Sources = [.. settings.Words("nodes").Select(SeedSource.Parse)] });
             }));
         return builder.Build();
     }
 
-    private sealed class Packer : ReceiveActor
+    private sealed class Packer : ReceiveActor, IWithTimers
     {
         public Packer(HyperTokenPeer peer, HyperTokenTopics topics)
         {
             topics.Subscribe(Order.Topic, Self);
-            ReceiveAsync<Order>(order => !order.IsPacked, async order =>
+            Receive<Order>(order => !order.IsPacked, order =>
             {
                 Console.WriteLine($"warehouse hears: {order.Article} was ordered at {order.TakenBy}");
-                await Task.Delay(TimeSpan.FromSeconds(1));
-                await (order with { IsPacked = true }).AnnounceAsync(peer, topics);
+                Timers.StartSingleTimer(order.Id, new Packed(order), TimeSpan.FromSeconds(1));
             });
+            ReceiveAsync<Packed>(packed => (packed.Order with { IsPacked = true }).AnnounceAsync(peer, topics));
         }
+
+        public ITimerScheduler Timers { get; set; } = null!;
+
+        private sealed record Packed(Order Order);
     }
 }

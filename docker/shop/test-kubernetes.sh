@@ -1,0 +1,90 @@
+#!/usr/bin/env bash
+# Tries kubernetes.yaml, and then the manifests in docker/kubernetes, on a Kubernetes of four nodes on this machine.
+# Needs root, the .NET SDK, and the programs that README.md names.
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+source docker/testbed/machines.sh
+source docker/testbed/images.sh
+source docker/testbed/kubernetes.sh
+source docker/shop/trial.sh
+
+shop_addresses() { echo "http://$service"; }
+container_logs() { echo "$work"/*/log/pods/shop_*/*/*.log; }
+in_a_node() { kube exec shop-0 -- "$@"; }
+machine_of() { kube get pod "$1" -o 'jsonpath={.spec.nodeName}' | sed 's/machine//'; }
+scale() { kube scale statefulset shop --replicas "$1" > /dev/null; }
+
+# use_namespace NAME: its pods have to meet the restricted Pod Security Standard.
+use_namespace() {
+    kube create namespace "$1" > /dev/null
+    kube label namespace "$1" pod-security.kubernetes.io/enforce=restricted > /dev/null
+    kube config set-context --current --namespace "$1" > /dev/null
+}
+
+write_secret() { kube create secret generic "$1" --from-file "$secrets" --dry-run=client -o yaml | kube apply -f - > /dev/null; }
+
+# apply FILE…: the test's images have a tag, because Kubernetes would try to pull the latest.
+apply() { sed -s -E -e 's/^( +image: [a-z]+)$/\1:test/' -e '$a ---' "$@" | kube apply -f - > /dev/null; }
+
+update() {
+    kube rollout restart statefulset/shop deployment/warehouse > /dev/null
+    kube rollout status statefulset/shop --timeout 400s > /dev/null
+    kube rollout status deployment/warehouse --timeout 120s > /dev/null
+}
+
+kill_a_node() {
+    local container
+    container=$(kube get pod shop-0 -o 'jsonpath={.status.containerStatuses[0].containerID}')
+    kill -9 $(find $(cgroup_roots | sed "s|\$|/$net$(machine_of shop-0)|") -path "*/${container##*/}/cgroup.procs" -exec cat {} + | sort -u)
+}
+
+# A local volume stays on its machine. Without the claim, the pod starts on the spare machine with an empty one.
+drain_a_machine() {
+    local machine
+    machine=machine$(machine_of shop-1)
+    kube drain "$machine" --timeout 120s > /dev/null
+    kube delete pvc data-shop-1 --wait=false > /dev/null
+    note volume-lost shop-1
+    kube delete pod shop-1 --ignore-not-found > /dev/null
+    until_ok 180 "shop-1 on another machine" kube wait --for condition=Ready pod/shop-1
+    kube uncordon "$machine" > /dev/null
+}
+
+cut_off_a_machine() {
+    local n
+    n=$(machine_of shop-2)
+    note cut shop-2
+    cut_off "$n"
+    sleep "$1"
+    reconnect "$n"
+    note healed shop-2
+}
+
+apply_secrets() {
+    write_secret shop
+    update
+}
+
+has_peers() { kube exec relays-0 -- hypertoken status --json | grep "\"peers\":$1,"; }
+
+say "make the images"
+make_images
+build_judge
+
+say "start Kubernetes on four machines"
+start_machines 4
+start_kubernetes "$work/images.tar"
+add_volumes 6
+use_namespace shop
+write_secret shop
+apply docker/shop/kubernetes.yaml
+service=$(kube get service shop -o 'jsonpath={.spec.clusterIP}')
+run_trial
+kube delete namespace shop > /dev/null
+
+use_namespace hypertoken
+write_secret hypertoken
+apply docker/kubernetes/*.yaml
+until_ok 300 "seven peers and three relays" has_peers 10
+say "docker/kubernetes: seven peers and three relays have found each other"
+say "passed"

@@ -1,0 +1,117 @@
+# Sends orders to a deployed shop while its operator, and bad luck, work on it. Sourced by bash, after testbed/machines.sh.
+# The script of a platform defines these functions:
+#   shop_addresses        prints the addresses that take orders
+#   container_logs        prints the paths of the log files of the shop's containers
+#   in_a_node COMMAND…    runs a command in a node that is never taken away
+#   update                replaces all containers with a rolling update, and waits for its end
+#   scale COUNT           sets the number of nodes
+#   kill_a_node           kills a node's process
+#   drain_a_machine       drains a machine, deletes its node's volume, and lets it work again
+#   cut_off_a_machine SECONDS
+#   apply_secrets         rolls out the files in $secrets, and waits for the end
+secrets=$work/secrets
+mkdir "$secrets"
+openssl rand -hex 32 > "$secrets/network-secret"
+openssl rand -hex 32 > "$secrets/admin-token"
+
+now() { date -u +%FT%T.%6NZ; }
+
+# note EVENT NODE: tells the judge what the logs cannot show.
+note() { echo "$(now) $*" >> "$work/logs/events"; }
+
+build_judge() {
+    dotnet build tests/HyperToken.Akka.Tests.MultiNode -c Release -v quiet --nologo > "$work/logs/build" \
+        || fail "the judge cannot be built: $(tail -n 5 "$work/logs/build")"
+}
+
+# Platforms delete the log of a container together with it. A second name for the file keeps it.
+keep_logs() {
+    local file
+    mkdir -p "$work/logs/containers"
+    while sleep 1; do
+        for file in $(container_logs); do
+            ln "$file" "$work/logs/containers/$(stat -c %i "$file" 2> /dev/null)" 2> /dev/null || true
+        done
+    done
+}
+
+# One order after the other, so that the judge knows the order in which each node has accepted them.
+send_orders() {
+    local address began answer
+    while sleep 0.2; do
+        for address in $(shop_addresses); do
+            began=$(now)
+            answer=$(outside curl -sf --connect-timeout 0.3 -m 5 -X POST "$address/orders/Tea?customer=customer-$((RANDOM % 5))") \
+                && echo "$began $answer" >> "$work/logs/orders"
+        done
+    done
+}
+
+has_members() { in_a_node hypertoken inspect 127.0.0.1:9100 cluster --json | grep -o '"status":"[A-Za-z]*"' | sort | uniq -c | xargs | grep -ix "$1 status:up"; }
+
+# Whether a page gets an order that the warehouse has packed. curl prints the frames of the WebSocket as they come.
+page_hears_the_warehouse() {
+    local key
+    key=$(openssl rand -base64 16)
+    outside curl -sN -m 4 -o "$work/page" -H 'Connection: Upgrade' -H 'Upgrade: websocket' -H 'Sec-WebSocket-Version: 13' \
+        -H "Sec-WebSocket-Key: $key" "$(shop_addresses | head -n 1)/relay" || true
+    grep -a '"isPacked":true' "$work/page" && rm "$work/page"
+}
+
+judge() {
+    dotnet tests/HyperToken.Akka.Tests.MultiNode/bin/Release/net10.0/HyperToken.Akka.Tests.MultiNode.dll --judge-shop "$work/logs" "$1"
+}
+
+# check STEP [NODES]: waits until the cluster is whole, and until every order that was accepted by then is billed and recorded.
+check() {
+    until_ok 300 "$1: a cluster of ${2:-3} nodes" has_members "${2:-3}"
+    until_ok 120 "$1: a page hears the warehouse" page_hears_the_warehouse
+    until_ok 120 "$1: the judge is content" judge "$(now)"
+    say "$1: $(cat "$work/attempt")"
+}
+
+# The three steps of docs/security.md.
+change_secret() {
+    local old new lines
+    old=$(cat "$secrets/network-secret")
+    new=$(openssl rand -hex 32)
+    for lines in "$old $new" "$new $old" "$new"; do
+        printf '%s\n' $lines > "$secrets/network-secret"
+        apply_secrets
+    done
+}
+
+run_trial() {
+    local helpers
+    keep_logs &
+    helpers=$!
+    until_ok 300 "a cluster of 3 nodes" has_members 3
+    send_orders &
+    helpers+=" $!"
+    check "deploy"
+    in_a_node hypertoken status
+
+    update
+    check "update"
+
+    scale 4
+    check "scale up" 4
+    scale 3
+    check "scale down"
+
+    kill_a_node
+    check "kill a node"
+
+    drain_a_machine
+    check "drain a machine, and lose its volume"
+
+    cut_off_a_machine 10
+    check "cut a machine off for 10 s"
+
+    cut_off_a_machine 60
+    check "cut a machine off until its node is downed"
+
+    change_secret
+    check "change the secret"
+    kill $helpers
+}

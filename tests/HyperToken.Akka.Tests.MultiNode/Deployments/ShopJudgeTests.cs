@@ -1,0 +1,33 @@
+using HyperToken.Simulation.Checking;
+
+namespace HyperToken.MultiNode.Deployments;
+
+/// <summary>The scripts in <c>docker/shop</c> are only as good as their judge, so it has to find what they look for.</summary>
+public sealed class ShopJudgeTests
+{
+    private const string Id = "00000000-0000-0000-0000-000000000001";
+    private const string Bill = $"one bills Ada: 3.00 for Tea (order {Id})";
+    private const string MarkedBill = $"one bills Ada: 3.00 for Tea (order {Id}, perhaps again)";
+    private const string Record = $"one records order {Id}";
+
+    [Theory]
+    [InlineData(null, Bill, Record)]
+    [InlineData(null, Bill, MarkedBill, Record)]
+    [InlineData(SubscriptionChecker.NoSilentLoss, Bill)]
+    [InlineData(SubscriptionChecker.NoSilentLoss, Record)]
+    [InlineData(SubscriptionChecker.Marks, Bill, Bill, Record)]
+    [InlineData(ShopJudge.NoGap, Bill, Record, "SubscriptionGap { Topic = orders }")]
+    public void An_accepted_order_should_be_billed_and_recorded_once_or_with_a_mark(string? broken, params string[] printed)
+    {
+        LogLine[] container =
+        [
+            LogLine.Parse("""{"log":"one has joined the cluster\n","stream":"stdout","time":"2026-01-01T00:00:00.123456789Z"}"""),
+            .. printed.Select(text => LogLine.Parse($"2026-01-01T00:01:01.123456789Z stdout F {text}")),
+        ];
+        var order = LogLine.Parse($$"""2026-01-01T00:01:00Z {"id":"{{Id}}","customer":"Ada","takenBy":"one"}""");
+
+        var judge = new ShopJudge(new ShopLogs([container], [order], Events: []), LogLine.TimeOf("2026-01-01T00:02:00Z"));
+
+        Assert.Equal(broken, judge.History.Violations.Keys.FirstOrDefault());
+    }
+}
