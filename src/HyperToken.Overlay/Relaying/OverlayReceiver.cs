@@ -17,6 +17,8 @@ namespace HyperToken.Overlay.Relaying;
 internal sealed class OverlayReceiver(
     RelaySettings settings,
     RoomList rooms,
+    RoomCopies copies,
+    RemotePosts posts,
     ClientRouter router,
     RemoteRelayList relays,
     SyncQueue sync,
@@ -109,7 +111,7 @@ internal sealed class OverlayReceiver(
                 break;
             case RelayMessage.SaysOneofCase.Writes when message.Writes.Place is { } place:
                 sync.Note(relay, place, isNext: true);
-                rooms.Merge(message.Writes, turn.Now);
+                copies.Merge(message.Writes, turn.Now);
                 break;
         }
     }
@@ -127,7 +129,7 @@ internal sealed class OverlayReceiver(
         if (broadcast.Author.Length == 0)
             counters.Direct += room.TellAll(message, Urgency.Broadcast, direct: said.DirectPeerIds);
         else if (broadcast is { Place: not null, Post: not null })
-            rooms.Post(room, RoomPost.Of(broadcast, message, said.DirectPeerIds), isOwn: false, now);
+            posts.Add(room, RoomPost.Of(broadcast, message, said.DirectPeerIds), now);
         else
             room.Tell(broadcast.Author, broadcast.User, message, said.DirectPeerIds);
 

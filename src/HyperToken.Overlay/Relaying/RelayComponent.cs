@@ -23,6 +23,7 @@ public sealed class RelayComponent
     private readonly Func<ulong> _secrets;
     private readonly ClientList _clients = new();
     private readonly RoomList _rooms;
+    private readonly RoomMoves _moves;
     private readonly RelayStart _start;
     private readonly RoomSync _sync;
     private readonly RoomRequests _roomRequests;
@@ -51,20 +52,23 @@ public sealed class RelayComponent
         var stream = new OwnStream(secrets);
         var syncs = new SyncQueue();
         _presence = new PresencePublisher(settings, _clients, stream);
-        _rooms = new RoomList(settings, _clients, _presence, stream, Counters);
-        _remoteClients = new RemoteClientList(settings, _clients, _rooms, syncs, Counters);
+        _rooms = new RoomList(settings, Counters);
+        _moves = new RoomMoves(_rooms, _clients, _presence, stream, Counters);
+        Copies = new RoomCopies(_rooms, stream, Counters);
+        var posts = new RemotePosts(settings.Rooms, _rooms);
+        _remoteClients = new RemoteClientList(settings, _clients, _rooms, _moves, syncs, Counters);
         _letterReceiver = new LetterReceiver(settings, _clients, _rooms, _presence, syncs, Counters);
         _relays = new RemoteRelayList(settings, _presence, _remoteClients, _letterReceiver, syncs, Counters);
         _claims = new ClaimRequests(_clients, secrets, Counters);
         _greeter = new Greeter(_clients, _remoteClients, _relays, _module, secrets);
         _letterSender = new LetterSender(settings, _presence, _relays, Counters);
-        _start = new RelayStart(settings, _relays, syncs, _rooms);
-        _sync = new RoomSync(settings, _rooms, syncs, _start, _letterSender, Counters);
+        _start = new RelayStart(settings, _relays, syncs, posts);
+        _sync = new RoomSync(settings, _rooms, Copies, syncs, _start, _letterSender, Counters);
         var sender = new OverlaySender(self, settings, _presence, _relays, _letterSender, Counters);
-        var members = new MemberRequests(settings, secrets, _rooms, stream, _module, sender, Counters);
-        _roomRequests = new RoomRequests(settings, secrets, _rooms, members, _start, _relays, Counters);
+        var members = new MemberRequests(settings, secrets, _rooms, _moves, stream, _module, sender, Counters);
+        _roomRequests = new RoomRequests(settings, secrets, _rooms, _moves, members, _start, _relays, Counters);
         _router = new ClientRouter(settings, _clients, _rooms, _roomRequests, members, _claims, _module, _letterReceiver, sender, Counters);
-        _overlay = new OverlayReceiver(settings, _rooms, _router, _relays, syncs, _letterSender, _letterReceiver, Counters);
+        _overlay = new OverlayReceiver(settings, _rooms, Copies, posts, _router, _relays, syncs, _letterSender, _letterReceiver, Counters);
     }
 
     /// <summary>The number of connected clients.</summary>
@@ -94,6 +98,9 @@ public sealed class RelayComponent
 
     /// <summary>The rooms of the network.</summary>
     internal RoomList Rooms => _rooms;
+
+    /// <summary>Takes the rooms that the host has stored.</summary>
+    internal RoomCopies Copies { get; }
 
     /// <summary>The relay's counters.</summary>
     public RelayCounters Counters { get; } = new();
@@ -160,7 +167,7 @@ public sealed class RelayComponent
             _presence.Note(client, now, hasLeft: true);
         }
 
-        _rooms.Remove(gone, now);
+        _moves.Remove(gone, now);
     }
 
     /// <summary>Lets a client come back that has just connected.</summary>

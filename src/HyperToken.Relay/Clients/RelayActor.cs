@@ -48,7 +48,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         _writer = new ClientWriter(Self);
         _turnover = new ClientTurnover(_relay, _writer);
         _local = new LocalClients(_relay, _output);
-        _folder = memory.Settings.RoomFolder is { } folder ? new RoomFolder(folder, _relay.Rooms, _log) : null;
+        _folder = memory.Settings.RoomFolder is { } folder ? new RoomFolder(folder, _relay.Rooms, _relay.Copies, _log) : null;
         _overfull = connection => Close(connection, CloseReason.TooSlow);
     }
 

@@ -12,7 +12,7 @@ namespace HyperToken.Relay.Rooms;
 /// Stores the state that outlives its room, in a file for each room. A file is replaced as a whole, so a crash leaves the old one or
 /// the new. It holds <see cref="Magic"/>, the SHA-256 of the rest, and a <c>RoomWrites</c> of <c>relay.proto</c>.
 /// </summary>
-internal sealed class RoomFolder(string path, RoomList rooms, ILoggingAdapter log)
+internal sealed class RoomFolder(string path, RoomList rooms, RoomCopies stored, ILoggingAdapter log)
 {
     private const string Extension = ".room";
 
@@ -41,7 +41,7 @@ internal sealed class RoomFolder(string path, RoomList rooms, ILoggingAdapter lo
             {
                 var copy = Read(File.ReadAllBytes(file));
                 copy.LeftMs = copy.KeepMs;
-                rooms.Merge(copy, now);
+                stored.Merge(copy, now);
             }
             catch (Exception wrong) when (wrong is IOException or UnauthorizedAccessException or InvalidDataException)
             {
@@ -64,7 +64,7 @@ internal sealed class RoomFolder(string path, RoomList rooms, ILoggingAdapter lo
             return;
 
         var copies = unsaved.Select(code =>
-            (code, rooms.Find(code) is { IsLasting: true } room ? RoomSync.CopyOf(room, int.MaxValue, now).Single() : null)).ToArray();
+            (code, rooms.Find(code) is { IsLasting: true } room ? RoomCopies.Of(room, int.MaxValue, now).Single() : null)).ToArray();
         unsaved.Clear();
         _saving = Task.Run(() => Save(copies));
     }

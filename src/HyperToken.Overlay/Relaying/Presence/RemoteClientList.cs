@@ -7,7 +7,8 @@ namespace HyperToken.Overlay.Relaying;
 /// The clients of all other relays. It tells this relay's clients when one of them comes or leaves, but only while the network is
 /// small. Members of a room are told in any case.
 /// </summary>
-internal sealed class RemoteClientList(RelaySettings settings, ClientList own, RoomList rooms, SyncQueue sync, RelayCounters counters)
+internal sealed class RemoteClientList(
+    RelaySettings settings, ClientList own, RoomList rooms, RoomMoves moves, SyncQueue sync, RelayCounters counters)
 {
     /// <summary>The clients that the lobby was told about, and so must be told about when they leave.</summary>
     private readonly HashSet<RemoteClient> _announced = [];
@@ -47,7 +48,7 @@ internal sealed class RemoteClientList(RelaySettings settings, ClientList own, R
         if (member is not null && member.Entry != client.Member?.Entry && member.FoundState != rooms.HasState(room!))
             sync.Want(relay);
 
-        rooms.Move(client, room, member, departure, now);
+        moves.Move(client, room, member, departure, now);
     }
 
     /// <summary>Removes all clients of a relay that is gone.</summary>
@@ -76,7 +77,7 @@ internal sealed class RemoteClientList(RelaySettings settings, ClientList own, R
     {
         Count--;
         var wasInRoom = client.Room is not null;
-        rooms.Move(client, code: null, member: null, departure, now);
+        moves.Move(client, code: null, member: null, departure, now);
         if (_announced.Remove(client) && !wasInRoom)
             rooms.Lobby.Send(ServerNotices.PeerLeft(client.Id), Urgency.Certain);
     }

@@ -8,6 +8,7 @@ internal sealed class MemberRequests(
     RelaySettings settings,
     Func<ulong> secrets,
     RoomList rooms,
+    RoomMoves moves,
     OwnStream stream,
     ModuleRequests module,
     OverlaySender overlay,
@@ -45,8 +46,8 @@ internal sealed class MemberRequests(
             KeepMs = (ulong)Math.Max(0, keepState.TotalMilliseconds),
             FoundState = known?.State.IsEmpty == false,
         };
-        var room = rooms.Move(client, request.Code, member, entry.WantsList, now);
-        rooms.Keep(room, RoomList.TimeOf(member.KeepMs), isOwn: true);
+        var room = moves.Move(client, request.Code, member, entry.WantsList, now);
+        room.TryKeepState(member.KeepMs, isOwn: true);
         (client.Permit, client.IsListening) = (permit, true);
         room.News.NoteNewcomer(client.Audience!);
         Welcome(client, room, request, hasLeft, heard);
@@ -90,7 +91,7 @@ internal sealed class MemberRequests(
             place = stream.Next();
             var post = new RoomPost(member.Id, member.User, place, numbers, forwarded.In(MessageFormat.Json).Span);
             post.Direct = message.DirectPeerIds;
-            rooms.Post(room, post, isOwn: true, turn.Now);
+            room.History.Add(post, mayWait: false, turn.Now);
         }
         else
         {
@@ -159,8 +160,8 @@ internal sealed class MemberRequests(
         if (room?.Size >= settings.Rooms.MaxMembers && room.Members.Find(entry.Id) is null)
             return "The room is full";
 
-        return rooms.CheckProfile(room, entry.Id, entry.Profile.Me, isOwn: true)
-            ?? (room is null || rooms.Keep(room, RoomList.TimeOf((ulong)Math.Max(0, keepState.TotalMilliseconds)), isOwn: true)
+        return rooms.Budget.CheckProfile(room, entry.Id, entry.Profile.Me, isOwn: true)
+            ?? (room is null || room.TryKeepState((ulong)Math.Max(0, keepState.TotalMilliseconds), isOwn: true)
                 ? null
                 : "The relay has no memory left to keep this room's state");
     }
@@ -177,7 +178,7 @@ internal sealed class MemberRequests(
     private void Change(RelayClient client, Room room, Profile profile, Instant now)
     {
         var member = client.Member!;
-        if (rooms.CheckProfile(room, member.Id, profile.Me, isOwn: true) is { } reason)
+        if (rooms.Budget.CheckProfile(room, member.Id, profile.Me, isOwn: true) is { } reason)
         {
             counters.OverLimit++;
             client.Send(ServerNotices.Error($"{reason}."), Urgency.Certain);
@@ -187,7 +188,7 @@ internal sealed class MemberRequests(
         // A page gives way to older pages that keep their ranks among themselves. It can never move ahead.
         var givesWay = member.Rank > 0 && profile.Rank > member.Rank && RoomState.IsPlausible(profile.Rank, room.Members.LastRank);
         client.Member = new MemberState(member) { Me = profile.Me, Rank = givesWay ? profile.Rank : member.Rank };
-        rooms.Update(client, room, now);
+        moves.Update(client, room, now);
     }
 
     private void Write(RelayClient client, Room room, StateEntry[] entries, ClientMessage message, RelayTurn turn)
@@ -207,7 +208,7 @@ internal sealed class MemberRequests(
         }
 
         var member = client.Member!;
-        var (taken, refused) = rooms.Write(room, entries, member.Id, member.User, isOwn: true);
+        var (taken, refused) = room.Write(entries, member.Id, member.User, isOwn: true);
         if (refused.Count > 0)
             Refuse(client, room, refused, "The state is too large for the room, or for the relay's memory.");
         if (taken.Count > 0)

@@ -4,7 +4,7 @@ namespace HyperToken.Overlay.Relaying;
 /// The first seconds of a relay. Until it has heard the other relays and copied their rooms, it would tell clients that their rooms
 /// do not exist or have no state. So it is <i>learning</i> then, and requests for rooms wait.
 /// </summary>
-internal sealed class RelayStart(RelaySettings settings, RemoteRelayList relays, SyncQueue sync, RoomList rooms)
+internal sealed class RelayStart(RelaySettings settings, RemoteRelayList relays, SyncQueue sync, RemotePosts posts)
 {
     private const int MaxCreated = 10_000;
 
@@ -39,7 +39,7 @@ internal sealed class RelayStart(RelaySettings settings, RemoteRelayList relays,
             return;
 
         (IsLearning, MayCopy, NextDeadline) = (true, false, now);
-        rooms.DeferPosts();
+        posts.Defer();
     }
 
     /// <summary>Ends the learning if it is time.</summary>
@@ -57,7 +57,7 @@ internal sealed class RelayStart(RelaySettings settings, RemoteRelayList relays,
             return false;
 
         (IsLearning, MayCopy, NextDeadline) = (false, true, Instant.Never);
-        rooms.TakeDeferredPosts(now);
+        posts.Release(now);
         return true;
     }
 

@@ -12,13 +12,17 @@ internal sealed class Room
     /// <summary>About how much memory a room takes that has nothing but its state.</summary>
     private const int Overhead = 2048;
 
+    /// <summary>No application asks for more, and times must not overflow.</summary>
+    private const ulong MaxKeepMilliseconds = 3650UL * 24 * 60 * 60 * 1000;
+
     private readonly RoomBudget _budget;
     private readonly RelayCounters _counters;
+    private readonly Action<Room> _stateChanged;
     private long _stateBytes;
 
-    public Room(string code, RelaySettings settings, RoomBudget budget, RelayCounters counters)
+    public Room(string code, RelaySettings settings, RoomBudget budget, RelayCounters counters, Action<Room> stateChanged)
     {
-        (Code, _budget, _counters) = (code, budget, counters);
+        (Code, _budget, _counters, _stateChanged) = (code, budget, counters, stateChanged);
         News = new RoomNews(this, counters);
         Members = new MemberList(News, budget);
         History = new RoomHistory(this, settings, budget, counters);
@@ -67,10 +71,13 @@ internal sealed class Room
 
     public Instant NextDeadline => Instant.EarliestOf(News.NextDeadline, Members.NextDeadline, History.NextDeadline, EndsAt);
 
+    public static TimeSpan TimeOf(ulong milliseconds) => TimeSpan.FromMilliseconds((long)Math.Min(milliseconds, MaxKeepMilliseconds));
+
     /// <summary>Has the state outlive the last member for at least so long.</summary>
     /// <returns>False if there is no memory for that.</returns>
-    public bool TryKeepState(TimeSpan time, bool isOwn)
+    public bool TryKeepState(ulong milliseconds, bool isOwn)
     {
+        var time = TimeOf(milliseconds);
         if (time <= KeepState)
             return true;
         if (KeepState == TimeSpan.Zero && !_budget.HasRoomFor(_stateBytes, isLasting: true, isOwn))
@@ -79,6 +86,7 @@ internal sealed class Room
         ReleaseState();
         KeepState = time;
         AccountState();
+        _stateChanged(this);
         return true;
     }
 
@@ -104,6 +112,8 @@ internal sealed class Room
         }
 
         _counters.OverLimit += refused.Count;
+        if (taken.Count > 0)
+            _stateChanged(this);
         if (taken.Count > 0 && News.Listeners > 0)
             News.Add(RoomNotices.Writes(author, user, taken), author, Urgency.Certain);
 

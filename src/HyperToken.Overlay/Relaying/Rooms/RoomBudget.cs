@@ -29,6 +29,18 @@ internal sealed class RoomBudget(RoomSettings settings)
         return bytes <= 0 || (Bytes + bytes <= limit && (!isLasting || LastingBytes + bytes <= limit / 2));
     }
 
+    /// <summary>Returns why a room cannot take a member's <c>me</c>, or null if it can.</summary>
+    public string? CheckProfile(Room? room, string id, string me, bool isOwn)
+    {
+        var known = room?.Members.Find(id)?.State.Me ?? "";
+        var total = (room?.Members.ProfileLength ?? 0) + me.Length - known.Length;
+        return me.Length > known.Length && total > settings.MaxProfileBytes * SlackOf(isOwn)
+            ? "The room has no space left for this 'me'"
+            : HasRoomFor(RoomMember.BytesOf(me) - RoomMember.BytesOf(known), isLasting: false, isOwn)
+                ? null
+                : "The relay has no memory left for rooms";
+    }
+
     /// <summary>Takes memory, or gives it back if the number is negative.</summary>
     public void Add(long bytes, bool isLasting)
     {

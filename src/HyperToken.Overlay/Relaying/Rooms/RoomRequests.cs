@@ -10,6 +10,7 @@ internal sealed class RoomRequests(
     RelaySettings settings,
     Func<ulong> secrets,
     RoomList rooms,
+    RoomMoves moves,
     MemberRequests members,
     RelayStart start,
     RemoteRelayList relays,
@@ -35,7 +36,7 @@ internal sealed class RoomRequests(
                 Ask(client, message, message.RoomCode, now);
                 return true;
             case "room:leave":
-                rooms.MoveToLobby(client, now);
+                moves.MoveToLobby(client, now);
                 client.Send(ServerNotices.RoomLeft(), Urgency.Certain);
                 return true;
             default:
@@ -128,7 +129,7 @@ internal sealed class RoomRequests(
 
     private void EnterPlain(RelayClient client, RoomRequest request, Instant now)
     {
-        var room = rooms.Move(client, request.Code, member: null, wantsList: false, now);
+        var room = moves.Move(client, request.Code, member: null, wantsList: false, now);
         client.Permit = request.Permit;
         var others = room.OwnClients.Where(other => other != client).Select(other => other.Joined);
         foreach (var joined in others.Concat(room.Remote.Select(other => other.Joined)))
@@ -141,7 +142,7 @@ internal sealed class RoomRequests(
     private void Refuse(RelayClient client, ServerMessage error, Instant now)
     {
         if (client.Room is null || client is { Member: not null, IsListening: false })
-            rooms.MoveToLobby(client, now);
+            moves.MoveToLobby(client, now);
 
         client.Send(error, Urgency.Certain);
     }

@@ -9,7 +9,13 @@ namespace HyperToken.Overlay.Relaying;
 /// page at a time, and only for states that differ. A relay that has just started also copies the members and the last posts.
 /// </summary>
 internal sealed class RoomSync(
-    RelaySettings settings, RoomList rooms, SyncQueue queue, RelayStart start, LetterSender letters, RelayCounters counters)
+    RelaySettings settings,
+    RoomList rooms,
+    RoomCopies copies,
+    SyncQueue queue,
+    RelayStart start,
+    LetterSender letters,
+    RelayCounters counters)
 {
     private const int MaxPageBytes = 256 << 10;
 
@@ -29,15 +35,6 @@ internal sealed class RoomSync(
     public Instant NextDeadline => queue.Inbox.Count > 0 ? Instant.Zero : queue.IsIdle || !start.MayCopy ? Instant.Never : _nextAt;
 
     private int PageBytes => Math.Min(MaxPageBytes, settings.MaxPayloadBytes / 2);
-
-    /// <summary>Returns a room's state in parts, with the time for which it still outlives the room.</summary>
-    public static IEnumerable<RoomWrites> CopyOf(Room room, int partBytes, Instant now)
-    {
-        var left = room.EndsAt == Instant.Never ? room.KeepState : room.EndsAt - now;
-        var (keepMs, leftMs) = ((ulong)room.KeepState.TotalMilliseconds, (ulong)Math.Max(0, left.TotalMilliseconds));
-        return Pages.Of(room.State.Entries.ToArray(), partBytes)
-            .Select(entries => new RoomWrites { Room = room.Code, KeepMs = keepMs, LeftMs = leftMs, Entries = { entries } });
-    }
 
     /// <summary>Handles what other relays have sent, and asks the next one if it is time.</summary>
     public void Advance(RelayTurn turn)
@@ -99,7 +96,7 @@ internal sealed class RoomSync(
         if (wish.Offers && !known.IsSubsetOf(all.Select(room => room.Fingerprint)))
             queue.Want(asker, offers: false);
 
-        var states = all.Where(room => !known.Contains(room.Fingerprint)).SelectMany(room => CopyOf(room, PageBytes, now));
+        var states = all.Where(room => !known.Contains(room.Fingerprint)).SelectMany(room => RoomCopies.Of(room, PageBytes, now));
         var wanted = wish.WantsHistory ? all : [];
         var posts = wanted.SelectMany(room => room.History.Posts.Select(post => Fit(post.ToCopy(room.Code))).ToArray());
         var members = wanted.SelectMany(room => room.Members.All.Select(each => each.ToCopy(room.Code)).ToArray());
@@ -128,9 +125,9 @@ internal sealed class RoomSync(
     private void Take(SyncPage page, RelayTurn turn)
     {
         foreach (var client in page.Members.Where(IsValid))
-            rooms.Expect(client, turn.Now);
+            copies.Expect(client, turn.Now);
         foreach (var state in page.States)
-            rooms.Merge(state, turn.Now);
+            copies.Merge(state, turn.Now);
         foreach (var post in page.Posts)
             Take(post, turn.Now);
 

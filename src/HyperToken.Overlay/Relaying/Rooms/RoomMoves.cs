@@ -1,0 +1,147 @@
+using HyperToken.Overlay.Clients;
+using HyperToken.Overlay.Wire.Messages;
+
+namespace HyperToken.Overlay.Relaying;
+
+/// <summary>Moves the clients of all relays between rooms and the lobby, and tells those who have to know.</summary>
+internal sealed class RoomMoves(RoomList rooms, ClientList clients, PresencePublisher presence, OwnStream stream, RelayCounters counters)
+{
+    /// <summary>
+    /// Takes a client of this relay out of its room. Clients in the lobby are told neither when it leaves nor when it returns.
+    /// </summary>
+    public void MoveToLobby(RelayClient client, Instant now)
+    {
+        if (client.Room is not null)
+        {
+            Leave([client], _ => Departure.Goodbye, now);
+            (client.Room, client.Member) = (null, null);
+            presence.Note(client, now);
+        }
+
+        client.Permit = client.Traits.Lobby;
+        if (client.Audience is null && client.Permit?.MayEnter != false)
+            rooms.Lobby.Add(client);
+    }
+
+    /// <summary>Moves a client of this relay to a room, or changes who it is there. A member gets no news until it is listening.</summary>
+    /// <param name="client">The client.</param>
+    /// <param name="code">The room.</param>
+    /// <param name="member">Its record there, or null for a plain client.</param>
+    /// <param name="wantsList">Whether a member gets the member list.</param>
+    /// <param name="now">The current time.</param>
+    public Room Move(RelayClient client, string code, MemberState? member, bool wantsList, Instant now)
+    {
+        var stays = client.Room == code && client.Member?.Id == member?.Id;
+        if (stays && member is null)
+            return rooms.Find(code)!;
+        if (stays)
+            client.Audience!.Remove(client);
+        else
+            Leave([client], _ => Departure.Goodbye, now);
+
+        var room = rooms.Open(code);
+        if (!stays)
+            room.Announce(new MessageBatch([client.Joined]), areMembers: member is not null);
+
+        (client.Room, client.Member, client.IsListening) = (code, member, false);
+        (member is null ? room.Plain : wantsList ? room.News.Listing : room.News.Counting).Add(client);
+        Update(client, room, now);
+        return room;
+    }
+
+    /// <summary>Tells the room and the other relays who a client of this relay is now.</summary>
+    public void Update(RelayClient client, Room room, Instant now)
+    {
+        presence.Note(client, now);
+        if (client.Member is { } member)
+            Put(room, new RoomMember(member, client.Id, client.ModuleVersion), now);
+
+        rooms.Settle(room, now);
+    }
+
+    /// <summary>Removes clients of this relay that have left it, and tells the others in their rooms and in the lobby.</summary>
+    public void Remove(IReadOnlyCollection<RelayClient> gone, Instant now)
+    {
+        Leave(gone, client => client.Departure, now);
+        rooms.Lobby.Send(new MessageBatch(gone.Where(client => client.Room is null).Select(client => ServerNotices.PeerLeft(client.Id))));
+    }
+
+    /// <summary>Moves a client of another relay to another room or to the lobby, or changes who it is, and tells both rooms.</summary>
+    public void Move(RemoteClient client, string? code, MemberState? member, Departure departure, Instant now)
+    {
+        var stays = client.Room == code && client.Member?.Id == member?.Id;
+        if (!stays && client.Room is { } from)
+        {
+            var left = rooms.Find(from)!;
+            left.Remote.Remove(client);
+            left.RemotePlain.Remove(client);
+            left.Announce(new MessageBatch([ServerNotices.PeerLeft(client.Id)]), areMembers: client.Member is not null);
+            if (client.Member is { } former)
+                left.Members.Leave(former.Id, client.Id, departure, now);
+
+            rooms.Settle(left, now);
+        }
+
+        (client.Room, client.Member) = (code, null);
+        if (code is null)
+            return;
+
+        var room = rooms.Open(code);
+        if (room.Remote.Add(client))
+            room.Announce(new MessageBatch([client.Joined]), areMembers: member is not null);
+        if (member is null)
+            room.RemotePlain.Add(client);
+        else
+            PutRemote(room, client, member, now);
+
+        rooms.Settle(room, now);
+    }
+
+    /// <summary>Takes clients of this relay out of their audiences, and tells their rooms.</summary>
+    private void Leave(IReadOnlyCollection<RelayClient> gone, Func<RelayClient, Departure> departureOf, Instant now)
+    {
+        foreach (var client in gone)
+            client.Audience?.Remove(client);
+
+        foreach (var left in gone.Where(client => client.Room is not null).GroupBy(client => client.Room!))
+        {
+            var room = rooms.Find(left.Key)!;
+            foreach (var kind in left.GroupBy(client => client.Member is not null))
+                room.Announce(new MessageBatch(kind.Select(client => ServerNotices.PeerLeft(client.Id))), areMembers: kind.Key);
+            foreach (var client in left.Where(client => client.Member is not null))
+                room.Members.Leave(client.Member!.Id, client.Id, departureOf(client), now);
+
+            rooms.Settle(room, now);
+        }
+    }
+
+    private void PutRemote(Room room, RemoteClient client, MemberState member, Instant now)
+    {
+        if (rooms.Budget.CheckProfile(room, member.Id, member.Me, isOwn: false) is not null)
+        {
+            counters.OverLimit++;
+            member = new MemberState(member) { Me = "" };
+        }
+
+        client.Member = member;
+        room.TryKeepState(member.KeepMs, isOwn: false);
+        if (!room.Members.IsOutdated(member.Id, member.Entry))
+            Put(room, new RoomMember(member, client.Id, client.ModuleVersion), now);
+    }
+
+    /// <summary>A member that has moved may have left a client behind here. Plain clients would take that for somebody else.</summary>
+    private void Put(Room room, RoomMember member, Instant now)
+    {
+        var previous = room.Members.Find(member.Id)?.Address;
+        room.Members.Put(member);
+        stream.IsInUse = true;
+        if (previous is not null && previous != member.Address && clients.Find(previous) is { Member: not null } left
+            && left.Room == room.Code)
+        {
+            Leave([left], _ => Departure.Goodbye, now);
+            (left.Room, left.Member) = (null, null);
+            left.Permit = left.Traits.Lobby;
+            presence.NoteMoved(left, now);
+        }
+    }
+}
