@@ -1,6 +1,7 @@
 using System.Text.Json;
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Wire.Messages;
+using static HyperToken.Overlay.Clients.JsonFields;
 
 namespace HyperToken.Overlay.Relaying;
 
@@ -48,7 +49,7 @@ internal sealed class RoomClient
         using var document = JsonDocument.Parse(json, new JsonDocumentOptions { MaxDepth = 2 * MemberMessage.MaxValueDepth });
         var message = document.RootElement;
         _heardAt = IsInside ? now : _heardAt;
-        switch (RoomView.TextOf(message, "fromPeerId") is not null ? null : RoomView.TextOf(message, "type") ?? "error")
+        switch (TextOf(message, "fromPeerId") is not null ? null : TextOf(message, "type") ?? "error")
         {
             case "welcome":
                 Enter(message);
@@ -57,10 +58,10 @@ internal sealed class RoomClient
                 Entered(message, member, now);
                 break;
             case "room:error":
-                _output.Refused(RoomView.TextOf(message, "message")!);
+                _output.Refused(TextOf(message, "message")!);
                 break;
             case "error":
-                _output.Failed(RoomView.TextOf(message, "message")!);
+                _output.Failed(TextOf(message, "message")!);
                 break;
             default:
                 _view.Take(message, IsInside);
@@ -126,7 +127,7 @@ internal sealed class RoomClient
     private void Enter(JsonElement welcome)
     {
         if (Id.Length == 0)
-            (_view.OwnId, _key) = (RoomView.TextOf(welcome, "peerId")!, RoomView.TextOf(welcome, "key")!);
+            (_view.OwnId, _key) = (TextOf(welcome, "peerId")!, TextOf(welcome, "key")!);
 
         _view.BeginEntry();
         var writer = new JsonWriter(_wish.Me.Length + RoomNotices.Reserve);
@@ -148,7 +149,7 @@ internal sealed class RoomClient
 
     private void Entered(JsonElement answer, JsonElement member, Instant now)
     {
-        (IsInside, _rank, _view.OwnUser) = (true, member.GetProperty("rank").GetDouble(), RoomView.TextOf(member, "user"));
+        (IsInside, _rank, _view.OwnUser) = (true, member.GetProperty("rank").GetDouble(), TextOf(member, "user"));
 
         // A relay that has never heard of this member cannot say what is missing. Only the last posts were in doubt.
         var heard = member.TryGetProperty("heard", out var last) ? last.GetUInt64() : (ulong?)null;

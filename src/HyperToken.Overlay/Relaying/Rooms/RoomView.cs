@@ -1,8 +1,7 @@
-using System.Runtime.InteropServices;
-using System.Text;
 using System.Text.Json;
 using HyperToken.Overlay.Clients;
 using HyperToken.Overlay.Wire.Messages;
+using static HyperToken.Overlay.Clients.JsonFields;
 
 namespace HyperToken.Overlay.Relaying;
 
@@ -11,8 +10,6 @@ internal sealed class RoomView(IRoomClientOutput output)
 {
     /// <summary>More than a relay's history holds, so that nothing that it replays is heard twice.</summary>
     private const int MaxAuthors = 20_000;
-
-    private static readonly JsonElement Null = JsonDocument.Parse("null").RootElement;
 
     private readonly Dictionary<string, KnownPeer> _peers = [];
     private readonly HashSet<string> _plain = [];
@@ -36,25 +33,6 @@ internal sealed class RoomView(IRoomClientOutput output)
 
     /// <summary>The position in each stream, or null before the first entry.</summary>
     public Dictionary<ulong, ulong>? Places { get; private set; }
-
-    /// <summary>
-    /// Finds a field. <see cref="JsonElement.TryGetProperty(string, out JsonElement)"/> throws if a name has a lone surrogate.
-    /// </summary>
-    public static JsonElement FieldOf(JsonElement fields, string name)
-    {
-        var found = Null;
-        if (fields.ValueKind != JsonValueKind.Object)
-            return found;
-
-        foreach (var field in fields.EnumerateObject())
-            found = HasName(field, name) ? field.Value : found;
-
-        return found;
-    }
-
-    /// <summary>Returns a field if it is a text. Clients write whole messages, so nothing in them is sure to be of its kind.</summary>
-    public static string? TextOf(JsonElement fields, string name) =>
-        FieldOf(fields, name) is { ValueKind: JsonValueKind.String } text ? JsonText.Read(text) : null;
 
     public void BeginEntry()
     {
@@ -128,16 +106,6 @@ internal sealed class RoomView(IRoomClientOutput output)
         State.Set(entry);
         if (entry.Value != before)
             output.StateChanged(entry.Key, entry.Value, from, user);
-    }
-
-    private static bool HasName(JsonProperty field, string name)
-    {
-        var raw = JsonMarshal.GetRawUtf8PropertyName(field);
-        if (!raw.Contains((byte)'\\'))
-            return Ascii.Equals(raw, name);
-
-        var text = new byte[raw.Length];
-        return Ascii.Equals(text.AsSpan(0, JsonText.Unescape(raw, text)), name);
     }
 
     private static KnownPeer PeerOf(JsonElement member) =>

@@ -1,0 +1,40 @@
+using System.Runtime.InteropServices;
+using System.Text;
+using System.Text.Json;
+
+namespace HyperToken.Overlay.Clients;
+
+/// <summary>Reads the fields of a parsed message without ever throwing. Clients write whole messages, so any field can be wrong.</summary>
+internal static class JsonFields
+{
+    private static readonly JsonElement Null = JsonDocument.Parse("null").RootElement;
+
+    /// <summary>
+    /// Finds a field. <see cref="JsonElement.TryGetProperty(string, out JsonElement)"/> throws if a name has a lone surrogate.
+    /// </summary>
+    public static JsonElement FieldOf(JsonElement fields, string name)
+    {
+        var found = Null;
+        if (fields.ValueKind != JsonValueKind.Object)
+            return found;
+
+        foreach (var field in fields.EnumerateObject())
+            found = HasName(field, name) ? field.Value : found;
+
+        return found;
+    }
+
+    /// <summary>Returns a field if it is a text.</summary>
+    public static string? TextOf(JsonElement fields, string name) =>
+        FieldOf(fields, name) is { ValueKind: JsonValueKind.String } text ? JsonText.Read(text) : null;
+
+    private static bool HasName(JsonProperty field, string name)
+    {
+        var raw = JsonMarshal.GetRawUtf8PropertyName(field);
+        if (!raw.Contains((byte)'\\'))
+            return Ascii.Equals(raw, name);
+
+        var text = new byte[raw.Length];
+        return Ascii.Equals(text.AsSpan(0, JsonText.Unescape(raw, text)), name);
+    }
+}
