@@ -30,7 +30,7 @@ internal sealed class ModuleRequests(RelaySettings settings, RelayCounters count
         }
 
         writer.Field(",\"key\":"u8, client.Key ?? "");
-        if (client.Traits.Lobby is not null)
+        if (client.Traits.IsChecked)
             writer.Raw(",\"isChecked\":true"u8);
 
         writer.Raw(",\"rateLimit\":"u8);

@@ -108,6 +108,9 @@ internal sealed record ClientTraits
     /// <summary>Its rights outside rooms, or null if the application decides nothing.</summary>
     public RoomPermit? Lobby { get; init; }
 
+    /// <summary>Whether the application decides what it may do.</summary>
+    public bool IsChecked => Lobby is not null;
+
     public bool StartsInLobby => !SkipsLobby && Lobby?.MayEnter != false;
 }
 

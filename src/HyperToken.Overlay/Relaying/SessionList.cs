@@ -5,7 +5,8 @@ namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
 /// The clients that have named a session. Such a client can come back after its connection broke. It is then the same client as
-/// before: nobody was told that it had left, and it gets what it has missed.
+/// before: nobody was told that it had left, and it gets what it has missed. A checked client has no session, because it would keep
+/// rights that the application may have withdrawn since.
 /// </summary>
 /// <param name="resumeLimit">The time within which a client may come back. Zero if clients never can.</param>
 /// <param name="counters">Counts what could not be kept for clients that are away.</param>
@@ -20,10 +21,10 @@ internal sealed class SessionList(TimeSpan resumeLimit, RelayCounters counters)
     /// <summary>The time at which the next client has been away for too long.</summary>
     public Instant NextDeadline => Instant.EarliestOf(_away, client => client.Away!.Until);
 
-    /// <summary>Gives a client a session, unless another client has it.</summary>
+    /// <summary>Gives a client a session, unless it is checked or another client has the session.</summary>
     public void Add(RelayClient client, string session)
     {
-        if (_sessions.TryAdd(session, client))
+        if (!client.Traits.IsChecked && _sessions.TryAdd(session, client))
             client.Session = session;
     }
 
@@ -58,8 +59,8 @@ internal sealed class SessionList(TimeSpan resumeLimit, RelayCounters counters)
     public bool TryResume(
         string session, IClientPort port, [NotNullWhen(true)] out RelayClient? client, [NotNullWhen(true)] out IClientPort? previous)
     {
-        previous = null;
-        if (!_sessions.TryGetValue(session, out client))
+        (client, previous) = (null, null);
+        if (port is IClientTraits { Traits.IsChecked: true } || !_sessions.TryGetValue(session, out client))
             return false;
 
         _away.Remove(client);

@@ -171,9 +171,7 @@ internal sealed class ClientEndpoint
         var socket = await context.WebSockets.AcceptWebSocketAsync(context.WebSockets.WebSocketRequestedProtocols.FirstOrDefault()).ConfigureAwait(false);
         var connection = context.Features.GetRequiredFeature<ClientConnection>();
         (connection.Traits, connection.ModuleVersion) = (traits, ModuleVersionOf(context.Request));
-
-        // A client that resumed would keep rights that the application may have withdrawn since.
-        connection.Session = guard is null ? SessionOf(context.Request) : null;
+        connection.Session = SessionOf(context.Request);
         connection.HasClaims = context.Request.Query["hypertoken-claims"].FirstOrDefault() == "1";
         _relay.Tell(new RelayActor.Connected(connection), ActorRefs.NoSender);
         var end = await ReadAsync(socket, connection, guard, HostStop.Of(context)).ConfigureAwait(false);

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using System.Text.RegularExpressions;
 using HyperToken.Overlay.Relaying;
 
 namespace HyperToken.Relay.Rooms;
@@ -9,7 +8,7 @@ namespace HyperToken.Relay.Rooms;
 /// everything, and never is the host. Instances are thread-safe.
 /// Get one from <see cref="RoomExtensions.JoinRoomAsync(HyperTokenPeer, string)"/>.
 /// </summary>
-public sealed partial class ServerRoom : IAsyncDisposable
+public sealed class ServerRoom : IAsyncDisposable
 {
     private const int MaxPayloadBytes = 5 << 20;
 
@@ -65,7 +64,7 @@ public sealed partial class ServerRoom : IAsyncDisposable
     public Task BroadcastAsync<T>(string type, T payload)
     {
         ArgumentNullException.ThrowIfNull(type);
-        if (Reserved().IsMatch(type))
+        if (RoomClient.IsReserved(type))
             throw new ArgumentException($"'{type}' has a meaning for relays.", nameof(type));
 
         var json = Serialize(payload);
@@ -88,9 +87,6 @@ public sealed partial class ServerRoom : IAsyncDisposable
         _session.Leave();
         return ValueTask.CompletedTask;
     }
-
-    [GeneratedRegex("^(welcome$|p2p$|(peer|room|relay|hypertoken):)")]
-    private static partial Regex Reserved();
 
     private byte[] Serialize<T>(T payload) => JsonSerializer.SerializeToUtf8Bytes(payload, _json) is { Length: <= MaxPayloadBytes } json
         ? json

@@ -234,6 +234,26 @@ public sealed class KeptRoomTests
     }
 
     [Theory]
+    [InlineData(false, false, true)]
+    [InlineData(true, false, false)]
+    [InlineData(false, true, false)]
+    public void A_checked_client_neither_has_a_session_nor_takes_one_over(bool wasChecked, bool isChecked, bool resumes)
+    {
+        _x.Component.Remember(_x.Component.Connect(new DeafPort(wasChecked), _x.Now), "session");
+
+        Assert.Equal(resumes, _x.Component.Resume(new DeafPort(isChecked), "session", _x.Now, out _) is not null);
+    }
+
+    [Fact]
+    public void Members_cannot_broadcast_the_types_of_the_protocol()
+    {
+        string[] reserved = ["welcome", "p2p", "peer:left", "room:", "relay:ice", "hypertoken:a:b"];
+        string[] free = ["", "room", "welcome\n", "welcome:home", "rooms:list", "my:room:join", "Room:join"];
+
+        Assert.Equal(reserved, reserved.Concat(free).Where(RoomClient.IsReserved));
+    }
+
+    [Theory]
     [InlineData("""{"type":"room:join","roomCode":"ROOM","member":{"id":"VICTIM","key":"guess","entry":9,"stay":1}}""", "refused: The key")]
     [InlineData("""{"type":"room:join","roomCode":"ROOM","member":{"id":7}}""", "refused: The relay does not understand")]
     [InlineData("""{"type":"room:write","entries":[["key",1,"{no json"]]}""", "failed: A value is no JSON")]
@@ -309,5 +329,14 @@ public sealed class KeptRoomTests
         page.Leave();
         Run(1);
         return page.FirstState!;
+    }
+
+    private sealed class DeafPort(bool isChecked) : IClientPort, IClientTraits
+    {
+        public ClientTraits Traits { get; } = new() { Lobby = isChecked ? NoLobby : null };
+
+        public void Send(ReadOnlyMemory<byte> message, MessageFormat format, Urgency urgency)
+        {
+        }
     }
 }

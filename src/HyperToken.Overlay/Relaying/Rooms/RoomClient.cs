@@ -40,6 +40,10 @@ internal sealed class RoomClient
     /// <summary>Its view of the room.</summary>
     public RoomView View => _view;
 
+    /// <summary>Whether a type has a meaning for relays or for <c>hypertoken.js</c>, so that members cannot broadcast it.</summary>
+    public static bool IsReserved(string type) =>
+        type is "welcome" or "p2p" || type.Split(':', 2) is ["peer" or "room" or "relay" or "hypertoken", _];
+
     /// <summary>Notes that the connection has ended. The next one begins with a welcome.</summary>
     public void Disconnect() => IsInside = false;
 

@@ -81,7 +81,7 @@ internal sealed class RoomRequests(
         {
             Refuse(client, NoSuchRoom, now);
         }
-        else if (client.Traits.Lobby is not null && message.Permit?.MayEnter != true)
+        else if (client.Traits.IsChecked && message.Permit?.MayEnter != true)
         {
             counters.Forbidden++;
             Refuse(client, ServerNotices.RoomError("This client may not enter the room"), now);
