@@ -23,19 +23,12 @@ internal static class AddressFile
     public static async Task WriteAsync(string path, string heading, IEnumerable<string> addresses)
     {
         var content = Encoding.UTF8.GetBytes(string.Concat(addresses.Prepend($"# {heading}").Select(line => line + Environment.NewLine)));
-        var draft = $"{path}.{Guid.NewGuid():N}";
         try
         {
-            await File.WriteAllBytesAsync(draft, content).ConfigureAwait(false);
-            File.Move(draft, path, overwrite: true);
+            await Task.Run(() => WholeFile.Write(path, content)).ConfigureAwait(false);
         }
-        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
+        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException && !IsDiskFull(refused))
         {
-            if (File.Exists(draft))
-                File.Delete(draft);
-            if (IsDiskFull(refused))
-                throw;
-
             // A file that is mounted by itself, or lies in a read-only folder, can only be overwritten. Cut it last, or a full disk would leave it empty.
             using var file = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write);
             await RandomAccess.WriteAsync(file, content, fileOffset: 0).ConfigureAwait(false);

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Text;
 using HyperToken.Overlay.Identity;
 
 namespace HyperToken;
@@ -67,23 +68,8 @@ public static class KeyFile
         var keys = KeyPair.Generate();
         try
         {
-            // Write to another name first, so that a crash cannot leave half a key behind.
-            var draft = $"{path}.{Guid.NewGuid():N}";
-            var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-            if (!OperatingSystem.IsWindows())
-                options.UnixCreateMode = KeyFileMode.OwnerOnly;
-
-            using (var writer = new StreamWriter(draft, options))
-            {
-                writer.Write(PemEncoding.WriteString(Label, keys.ExportPrivateKey()));
-                writer.Write('\n');
-                writer.Flush();
-
-                // After a power cut, the file system might know the name of the file and not what is in it.
-                ((FileStream)writer.BaseStream).Flush(flushToDisk: true);
-            }
-
-            File.Move(draft, path, overwrite: false);
+            var pem = PemEncoding.WriteString(Label, keys.ExportPrivateKey()) + '\n';
+            WholeFile.Write(path, Encoding.ASCII.GetBytes(pem), isPrivate: true, overwrite: false);
             return keys;
         }
         catch

@@ -5,8 +5,6 @@ namespace HyperToken.Node.Simulate;
 /// <param name="option">The option that names it, with its value.</param>
 internal sealed class ResultFolder(string path, string option)
 {
-    private const string Unfinished = ".unfinished";
-
     /// <summary>Checks that the folder can be written to, before the runs start.</summary>
     /// <exception cref="UsageException">It cannot be written to.</exception>
     public void Prepare()
@@ -14,7 +12,7 @@ internal sealed class ResultFolder(string path, string option)
         try
         {
             Directory.CreateDirectory(path);
-            var probe = Path.Combine(path, $"{Guid.NewGuid():N}{Unfinished}");
+            var probe = Path.Combine(path, $"{Guid.NewGuid():N}{WholeFile.DraftExtension}");
             File.WriteAllText(probe, "");
             File.Delete(probe);
         }
@@ -30,17 +28,7 @@ internal sealed class ResultFolder(string path, string option)
     public string Write(string name, byte[] content)
     {
         var file = Path.Combine(path, name);
-        var unfinished = file + Unfinished;
-        try
-        {
-            File.WriteAllBytes(unfinished, content);
-            File.Move(unfinished, file, overwrite: true);
-        }
-        finally
-        {
-            File.Delete(unfinished);
-        }
-
+        WholeFile.Write(file, content);
         return file;
     }
 }

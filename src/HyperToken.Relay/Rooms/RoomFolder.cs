@@ -91,13 +91,7 @@ internal sealed class RoomFolder(string path, RoomList rooms, RoomCopies stored,
     private static void Write(string file, RoomWrites copy)
     {
         var bytes = copy.ToByteArray();
-        using (var draft = File.Create(file + ".new"))
-        {
-            draft.Write([.. Magic, .. SHA256.HashData(bytes), .. bytes]);
-            draft.Flush(flushToDisk: true);
-        }
-
-        File.Move(file + ".new", file, overwrite: true);
+        WholeFile.Write(file, [.. Magic, .. SHA256.HashData(bytes), .. bytes]);
     }
 
     /// <returns>The rooms that have to be tried again.</returns>
