@@ -1,5 +1,7 @@
 using System.Net.WebSockets;
-using System.Text.Json;
+using System.Security.Cryptography;
+using Microsoft.IdentityModel.JsonWebTokens;
+using Microsoft.IdentityModel.Tokens;
 
 namespace HyperToken.Node.Tests;
 
@@ -119,36 +121,32 @@ public sealed class ReloadTests
         Assert.Contains("no longer check tokens", await relay.AskAsync("reload"));
     }
 
-    /// <summary>A peer or relay with an admin endpoint.</summary>
-    private sealed record Running(NodeProcess Process, JsonElement Ready) : IDisposable
+    [Fact]
+    public async Task A_relay_should_take_a_new_key_for_jwts_and_check_their_issuer_and_audience()
     {
-        public string Address => Ready.GetProperty("address").GetString()!;
+        using RSA first = RSA.Create(2048), second = RSA.Create(2048);
+        using var keys = new TemporaryFile(first.ExportSubjectPublicKeyInfoPem());
+        using var relay = await Running.StartAsync("relay", "--jwt-key-file", keys.Path, "--jwt-issuer", "app", "--jwt-audience", "rooms");
+        Assert.Equal((true, false), (await AcceptsAsync(first), await AcceptsAsync(second)));
+        Assert.Equal((false, false), (await AcceptsAsync(first, issuer: "other"), await AcceptsAsync(first, audience: "other")));
 
-        public string Admin => Ready.GetProperty("admin").GetString()!;
+        await File.WriteAllTextAsync(keys.Path, second.ExportSubjectPublicKeyInfoPem()[..^30]);
+        Assert.Contains("nothing has changed, because --jwt-key-file", await relay.AskAsync("reload"));
+        Assert.True(await AcceptsAsync(first));
 
-        public static async Task<Running> StartAsync(params string[] arguments)
+        await File.WriteAllTextAsync(keys.Path, second.ExportSubjectPublicKeyInfoPem());
+        Assert.Equal("reloaded: --jwt-key-file", await relay.AskAsync("reload"));
+        Assert.Equal("reloaded: no setting in effect has changed", await relay.AskAsync("reload"));
+        Assert.Equal((false, true), (await AcceptsAsync(first), await AcceptsAsync(second)));
+
+        async Task<bool> AcceptsAsync(RSA key, string issuer = "app", string audience = "rooms")
         {
-            var process = NodeProcess.Start([.. arguments, "--listen", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--log-json"]);
-            await process.ShowsAsync("\"event\":\"ready\"");
-            return new Running(process, process.Events.First(happened => happened.GetProperty("event").GetString() == "ready"));
+            var signer = new SigningCredentials(new RsaSecurityKey(key), SecurityAlgorithms.RsaSha256);
+            var token = new JsonWebTokenHandler().CreateToken(
+                new SecurityTokenDescriptor { Issuer = issuer, Audience = audience, SigningCredentials = signer });
+            using var client = new ClientWebSocket { Options = { Proxy = null } };
+            var connecting = client.ConnectAsync(new Uri($"{relay.Ready.GetProperty("clients")}?token={token}"), default);
+            return await Record.ExceptionAsync(() => connecting) is null;
         }
-
-        /// <summary>Returns the output of a verb, and its errors.</summary>
-        public async Task<string> AskAsync(string verb, params string[] options)
-        {
-            using var said = new CapturedText();
-            await HyperTokenCommandLine.RunAsync([verb, Admin, .. options], said, said);
-            return said.ToString().Trim();
-        }
-
-        /// <summary>Returns the first output of <c>status</c> that has the text.</summary>
-        public async Task<string> StatusShowsAsync(string text, params string[] options)
-        {
-            var shown = "";
-            await Patience.UntilAsync(async () => (shown = await AskAsync("status", options)).Contains(text, StringComparison.Ordinal), $"status shows '{text}'");
-            return shown;
-        }
-
-        public void Dispose() => Process.Dispose();
     }
 }

@@ -5,7 +5,7 @@ namespace HyperToken.Node.Relay;
 /// <summary>The options with which <c>relay</c> takes JWTs from clients.</summary>
 internal sealed class JwtOptions
 {
-    private readonly Option<string?> _keyFile = new(JwtAccess.KeyOption)
+    private readonly Option<string?> _keyFile = new(JwtKeyFile.Option)
     {
         Description = "Clients must bring a JWT that names their user and rooms. The file has public keys in PEM, or secrets for HS256, "
             + "one on each line",

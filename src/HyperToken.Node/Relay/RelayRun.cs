@@ -40,7 +40,7 @@ internal sealed class RelayRun
         await using var telemetry = await Telemetry.StartAsync(peer, peerSettings.Name);
         string? failure = null;
         await using (var relay = await server.ServeAsync(peer, _settings.Clients))
-        await using (var admin = await PeerSetup.OpenAdminAsync(peerSettings, peer, new Reloader(peerSettings, peer, config => Reload(server, relay, config), _output), new RelayQuery(relay)))
+        await using (var admin = await PeerSetup.OpenAdminAsync(peerSettings, peer, ReloaderOf(server, peer, relay), new RelayQuery(relay)))
         {
             PbmHost.Start(peerSettings, system);
             _output.Report(new RelayReadyEvent(Engine.Name, peer.Id.ToString(), own, PeerSetup.AddressOf(peer)) { Admin = admin?.Address.ToString() });
@@ -68,6 +68,9 @@ internal sealed class RelayRun
             throw new UsageException($"--certificate {certificate.Path} cannot be used: {wrong.Message.TrimEnd('.')}. Name a PEM file, and its key with --certificate-key; or a PFX file without a password.");
         }
     }
+
+    private Reloader ReloaderOf(RelayServer server, HyperTokenPeer peer, ClientRelay relay) =>
+        new(_settings.Peer, peer, config => Reload(server, relay, config), _output) { Jwt = _settings.Jwt };
 
     /// <summary>A file that was read while it was being written must not open the relay.</summary>
     private void Reload(RelayServer server, ClientRelay relay, Config config)

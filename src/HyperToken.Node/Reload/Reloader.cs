@@ -5,6 +5,7 @@ using HyperToken.Inspection;
 using HyperToken.Node.Configuration;
 using HyperToken.Node.Logs;
 using HyperToken.Node.Peer;
+using HyperToken.Node.Relay;
 using HyperToken.Node.Reporting;
 using HyperToken.Relay.Admin;
 using HyperToken.Relay.Clients;
@@ -36,6 +37,9 @@ internal sealed class Reloader(PeerSettings started, HyperTokenPeer peer, Action
     /// <summary>The endpoint through which it is called.</summary>
     public AdminServer? Admin { get; set; }
 
+    /// <summary>The keys for JWTs that a relay reads again with its limits.</summary>
+    public JwtAccess? Jwt { get; init; }
+
     /// <remarks>On another thread, so that the endpoint can give up on a file that does not answer.</remarks>
     public Task<object> AnswerAsync(string argument, CancellationToken stop) => Task.Run<object>(Reload, stop);
 
@@ -65,6 +69,7 @@ internal sealed class Reloader(PeerSettings started, HyperTokenPeer peer, Action
         // A peer decides at its start whom it lets read its log, by whether its network is open to everybody.
         var keepsPrivacy = IsPrivate(network) == IsPrivate(peer.Settings);
         var applied = changed.Where(name => IsReloadable(name) && (keepsPrivacy || name is not (Secret or AllowedPeers))).ToArray();
+        var jwtKeys = Jwt?.Thumbprints;
         applyLimits(read.Config);
         if (keepsPrivacy)
             peer.ReloadAdmission(network);
@@ -74,7 +79,7 @@ internal sealed class Reloader(PeerSettings started, HyperTokenPeer peer, Action
         foreach (var name in applied)
             _inEffect[name] = values[name];
 
-        var result = new ReloadedEvent(applied, [.. changed.Except(applied)]);
+        var result = new ReloadedEvent(jwtKeys == Jwt?.Thumbprints ? applied : [JwtKeyFile.Option, .. applied], [.. changed.Except(applied)]);
         output.Report(result);
         return result;
     }

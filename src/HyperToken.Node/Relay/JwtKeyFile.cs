@@ -1,0 +1,116 @@
+using System.Buffers.Text;
+using System.Formats.Asn1;
+using System.Security.Cryptography;
+using System.Text;
+using HyperToken.Configuration;
+using HyperToken.Node.CommandLine;
+using HyperToken.UserInput;
+using Microsoft.IdentityModel.Tokens;
+
+namespace HyperToken.Node.Relay;
+
+/// <summary>Reads the keys that check JWTs: public keys in PEM, or secrets for HS256, one on each line.</summary>
+internal static class JwtKeyFile
+{
+    public const string Option = "--jwt-key-file";
+
+    /// <summary>RFC 7518 asks for a secret as long as the hash.</summary>
+    private const int MinSecretLength = 32;
+
+    private const string PemMark = "-----";
+
+    /// <summary>Parts of a JWK, of a key in XML, and of the address of a key.</summary>
+    private static readonly string[] PublicMarks = ["\"kty\"", "<RSAKeyValue>", "https://", "http://"];
+
+    /// <exception cref="UsageException">The file cannot be used.</exception>
+    public static List<SecurityKey> Read(string path)
+    {
+        try
+        {
+            var text = SavedText.Read(path);
+            return text.Contains(PemMark, StringComparison.Ordinal) ? ReadPublicKeys(path, text) : ReadSecrets(path, text);
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            throw new UsageException($"{Option} {path} cannot be read: {unreadable.Message} Name a readable file.");
+        }
+    }
+
+    private static List<SecurityKey> ReadPublicKeys(string path, string text)
+    {
+        var (keys, at) = (new List<SecurityKey>(), 0);
+        while (PemEncoding.TryFind(text.AsSpan(at), out var found))
+        {
+            var (start, end) = (at + found.Location.Start.Value, at + found.Location.End.Value);
+            CheckComments(at, start);
+            keys.Add(PublicKeyOf(text[start..end]) ?? throw NoKey(start));
+            at = end;
+        }
+
+        CheckComments(at, text.Length);
+        return keys;
+
+        // PEM allows any text between keys, so a damaged key or a secret would be skipped in silence.
+        void CheckComments(int from, int to)
+        {
+            foreach (var line in text[from..to].Split('\n'))
+            {
+                if (!line.TrimStart().StartsWith('#') && (line.Contains(PemMark, StringComparison.Ordinal) || LooksSecret(line.Trim())))
+                    throw NoKey(from);
+
+                from += line.Length + 1;
+            }
+        }
+
+        UsageException NoKey(int index) => new(
+            $"{Option} {path}: line {text.AsSpan(0, index).Count('\n') + 1} does not begin a whole public key for RSA or ECDSA. "
+            + "A file has either keys or secrets. Make a key with: openssl pkey -in KEY -pubout");
+    }
+
+    private static bool LooksSecret(string line) => line.Length >= MinSecretLength && !line.Any(char.IsWhiteSpace);
+
+    private static SecurityKey? PublicKeyOf(string pem) =>
+        Import(RSA.Create(), pem) is { } rsa ? new RsaSecurityKey(rsa)
+        : Import(ECDsa.Create(), pem) is { } curve ? new ECDsaSecurityKey(curve)
+        : null;
+
+    private static TKey? Import<TKey>(TKey key, string pem)
+        where TKey : AsymmetricAlgorithm
+    {
+        try
+        {
+            key.ImportFromPem(pem);
+            return key;
+        }
+        catch (Exception wrong) when (wrong is CryptographicException or ArgumentException or PlatformNotSupportedException)
+        {
+            key.Dispose();
+            return null;
+        }
+    }
+
+    private static List<SecurityKey> ReadSecrets(string path, string text)
+    {
+        // Anybody could sign JWTs with a secret that is public.
+        if (PublicMarks.Any(mark => text.Contains(mark, StringComparison.Ordinal)) || text.Split('\n').Append(text).Any(IsBareKey))
+        {
+            throw new UsageException($"{Option} {path} seems to have a public key or its address. "
+                + "Save the key in PEM, which begins with -----BEGIN PUBLIC KEY-----.");
+        }
+
+        var secrets = SecretFile.Read(Option, path, SettingsReader.MaxSecrets);
+        return secrets.All(secret => secret.Length >= MinSecretLength)
+            ? [.. secrets.Select(secret => new SymmetricSecurityKey(Encoding.ASCII.GetBytes(secret)))]
+            : throw new UsageException(
+                $"{Option} {path} has a secret of under {MinSecretLength} characters. Make one with: openssl rand -hex 32");
+    }
+
+    /// <summary>Whether a text is PEM without its first and last line, as Keycloak shows keys.</summary>
+    private static bool IsBareKey(string text)
+    {
+        var bytes = Base64.IsValid(text) ? Convert.FromBase64String(text) : [];
+        return AsnDecoder.TryReadEncodedValue(bytes, AsnEncodingRules.DER, out var tag, out var content, out _, out var length)
+            && tag == Asn1Tag.Sequence && length == bytes.Length
+            && Asn1Tag.TryDecode(bytes.AsSpan(content), out var first, out _) && (first == Asn1Tag.Sequence || first == Asn1Tag.Integer);
+    }
+}
