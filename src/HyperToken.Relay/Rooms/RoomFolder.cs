@@ -35,18 +35,16 @@ internal sealed class RoomFolder(string path, RoomList rooms, RoomCopies stored,
     /// </summary>
     public void Load(Instant now)
     {
-        foreach (var file in Directory.EnumerateFiles(path, "*" + Extension))
+        try
         {
-            try
-            {
-                var copy = Read(File.ReadAllBytes(file));
-                copy.LeftMs = copy.KeepMs;
-                stored.Merge(copy, now);
-            }
-            catch (Exception wrong) when (wrong is IOException or UnauthorizedAccessException or InvalidDataException)
-            {
-                log.Warning("The state in {File} is not used: {Cause}", file, wrong.Message);
-            }
+            foreach (var file in Directory.GetFiles(path, $"*{Extension}"))
+                Load(file, now);
+            foreach (var draft in Directory.GetFiles(path, $"*{Extension}.*{WholeFile.DraftExtension}"))
+                File.Delete(draft);
+        }
+        catch (Exception wrong) when (wrong is IOException or UnauthorizedAccessException)
+        {
+            log.Warning("The folder {Folder} for the state of rooms cannot be used: {Cause}", path, wrong.Message);
         }
 
         rooms.Unsaved = [];
@@ -77,6 +75,9 @@ internal sealed class RoomFolder(string path, RoomList rooms, RoomCopies stored,
         _saving.Wait();
     }
 
+    private static string NameOf(string code) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(code)).AsSpan(0, 16)) + Extension;
+
     private static RoomWrites Read(ReadOnlySpan<byte> bytes)
     {
         if (!bytes.StartsWith(Magic))
@@ -91,7 +92,33 @@ internal sealed class RoomFolder(string path, RoomList rooms, RoomCopies stored,
     private static void Write(string file, RoomWrites copy)
     {
         var bytes = copy.ToByteArray();
-        WholeFile.Write(file, [.. Magic, .. SHA256.HashData(bytes), .. bytes]);
+        WholeFile.Write(file, [.. Magic, .. SHA256.HashData(bytes), .. bytes], isPrivate: true);
+    }
+
+    private void Load(string file, Instant now)
+    {
+        try
+        {
+            var copy = Read(File.ReadAllBytes(file));
+
+            // Nothing would ever replace or delete such a file, so its state would come back at each start.
+            if (Path.GetFileName(file) != NameOf(copy.Room))
+                throw new InvalidDataException($"It is a copy. To use it, stop the relay and name it {NameOf(copy.Room)}.");
+
+            copy.LeftMs = copy.KeepMs;
+            stored.Merge(copy, now);
+            var taken = rooms.Find(copy.Room)?.State.Entries.Count ?? 0;
+            if (taken < copy.Entries.Count)
+            {
+                log.Warning(
+                    "Only {Taken} of {Count} keys in {File} fit into hypertoken.relay.room.memory. The next write there loses the others",
+                    taken, copy.Entries.Count, file);
+            }
+        }
+        catch (Exception wrong) when (wrong is IOException or UnauthorizedAccessException or InvalidDataException)
+        {
+            log.Warning("The state in {File} is not used: {Cause}", file, wrong.Message);
+        }
     }
 
     /// <returns>The rooms that have to be tried again.</returns>
@@ -100,8 +127,7 @@ internal sealed class RoomFolder(string path, RoomList rooms, RoomCopies stored,
         var failed = new List<string>();
         foreach (var (code, copy) in copies)
         {
-            var file = Path.Combine(
-                path, Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(code)).AsSpan(0, 16)) + Extension);
+            var file = Path.Combine(path, NameOf(code));
             try
             {
                 if (copy is not null)
