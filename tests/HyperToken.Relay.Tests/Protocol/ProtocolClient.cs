@@ -41,6 +41,13 @@ internal sealed class ProtocolClient : IDisposable
         await _socket.SendAsync(bytes, type, endOfMessage: true, limit.Token);
     }
 
+    /// <summary>Asks to be a member of a room, as <c>hypertoken.js</c> does, and claims a user that no relay may believe.</summary>
+    public Task AskToEnterAsync(string roomCode)
+    {
+        var member = new { id = Id, key = Welcome.GetProperty("key"), entry = 1, stay = 1, user = "admin" };
+        return SendAsync(JsonSerializer.Serialize(new { type = "room:join", roomCode, create = true, member }));
+    }
+
     /// <summary>The next message, which has to be text.</summary>
     public async Task<string> NextAsync()
     {

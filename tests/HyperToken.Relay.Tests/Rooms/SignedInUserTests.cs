@@ -1,0 +1,122 @@
+using System.Net;
+using System.Security.Claims;
+using System.Text.Json;
+using HyperToken.Relay.Rooms;
+using HyperToken.Relay.Tests.Overlay;
+using HyperToken.Relay.Tests.Protocol;
+using Microsoft.AspNetCore.Authentication;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.DataProtection;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace HyperToken.Relay.Tests.Rooms;
+
+/// <summary>An application signs its users in with cookies, and decides what they may do in its rooms.</summary>
+public sealed class SignedInUserTests : IAsyncLifetime
+{
+    private NetworkPeer _peer = null!;
+    private WebApplication _application = null!;
+
+    private Uri Site => new(_application.Urls.First());
+
+    public async Task InitializeAsync()
+    {
+        _peer = await NetworkPeer.StartAsync();
+        await _peer.Peer.JoinAsync();
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        builder.Services.AddSingleton(_peer.Peer.Extension.System).AddAuthentication().AddCookie();
+        builder.Services.AddDataProtection().UseEphemeralDataProtectionProvider();
+        _application = builder.Build();
+        _application.UseAuthentication();
+        _application.UseHyperTokenRelay("/relay", request => ValueTask.FromResult(
+            request.User.FindAll("edits").Any(room => request.Is(room.Value)) ? RoomAccess.Full
+            : request.User.FindAll("reads").Any(room => request.Is(room.Value)) ? RoomAccess.Read
+            : RoomAccess.None));
+        _application.MapGet("/sign-in/{user}/{right}/{room}", (HttpContext http, string user, string right, string room) =>
+            http.SignInAsync(new ClaimsPrincipal(new ClaimsIdentity([new(ClaimTypes.NameIdentifier, user), new(right, room)], "test"))));
+        await _application.StartAsync();
+    }
+
+    public async Task DisposeAsync()
+    {
+        await _application.DisposeAsync();
+        await _peer.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Members_see_the_user_of_the_cookie_whatever_its_page_says()
+    {
+        using var ann = await AskToEnterAsync(await SignInAsync("ann/edits/plan"));
+        await NextWithAsync(ann, "room:joined");
+        using var ben = await AskToEnterAsync(await SignInAsync("ben/reads/plan"));
+
+        var listed = (await NextWithAsync(ben, "room:joined")).GetProperty("members")[0];
+        var joined = (await NextWithAsync(ann, ben.Id)).GetProperty("items")[0];
+        await ann.SendAsync("""{"type":"hello","user":"admin"}""");
+        var heard = (await NextWithAsync(ben, "hello")).GetProperty("items")[0];
+        await ann.SendAsync("""{"type":"room:write","user":"admin","entries":[["title",1,"7"]]}""");
+        var written = (await NextWithAsync(ben, "title")).GetProperty("items")[0];
+
+        Assert.Equal(["ann", "ben", "ann", "ann"], new[] { listed, joined, heard, written }.Select(each => $"{each.GetProperty("user")}"));
+    }
+
+    [Fact]
+    public async Task A_reader_can_neither_broadcast_nor_write()
+    {
+        using var ben = await AskToEnterAsync(await SignInAsync("ben/reads/plan"));
+        await NextWithAsync(ben, "room:joined");
+        using var ann = await AskToEnterAsync(await SignInAsync("ann/edits/plan"));
+        await NextWithAsync(ann, "room:joined");
+
+        await ben.SendAsync("""{"type":"boo"}""");
+        await ben.SendAsync("""{"type":"room:write","entries":[["title",1,"7"]]}""");
+        await ben.SendAsync($$"""{"type":"p2p","targetPeerId":"{{ann.Id}}","payload":"the end"}""");
+
+        await NextWithAsync(ben, "may not broadcast");
+        await NextWithAsync(ben, "may not write");
+        Assert.Contains("the end", await ann.NextAsync());
+    }
+
+    [Fact]
+    public async Task Strangers_and_users_of_other_rooms_stay_outside()
+    {
+        var damaged = await SignInAsync("ann/edits/plan");
+        damaged.GetAllCookies().Single().Value += "AAAA";
+
+        foreach (var cookies in (CookieContainer[])[new(), damaged, await SignInAsync("eve/edits/other")])
+        {
+            using var page = await AskToEnterAsync(cookies);
+            Assert.Contains("may not enter", await page.NextAsync());
+        }
+    }
+
+    private static async Task<JsonElement> NextWithAsync(ProtocolClient page, string text)
+    {
+        while (true)
+        {
+            if (await page.NextAsync() is var message && message.Contains(text, StringComparison.Ordinal))
+                return JsonElement.Parse(message);
+        }
+    }
+
+    private async Task<CookieContainer> SignInAsync(string path)
+    {
+        var cookies = new CookieContainer();
+        using var browser = new HttpClient(new SocketsHttpHandler { CookieContainer = cookies, UseProxy = false });
+        await browser.GetStringAsync(new Uri(Site, $"/sign-in/{path}"));
+        return cookies;
+    }
+
+    private async Task<ProtocolClient> AskToEnterAsync(CookieContainer cookies)
+    {
+        var page = await ProtocolClient.ConnectAsync(
+            new Uri($"ws://{Site.Authority}/relay?hypertoken-client=2&hypertoken-start=room"), options => options.Cookies = cookies);
+        await page.AskToEnterAsync("plan");
+        return page;
+    }
+}
