@@ -71,7 +71,7 @@ internal sealed class ClientRouter(
         {
             SendTo(target, client, message, turn);
         }
-        else if (message.IsSignal)
+        else if (message.IsSignal && (client.Member is null || message.Post is null))
         {
             counters.Unaddressable++;
         }

@@ -32,8 +32,8 @@ public static class RoomExtensions
             throw new ArgumentException(
                 $"Me can have {MemberMessage.MaxMe} characters of JSON, and User {RoomMember.MaxUser}.", nameof(options));
 
-        var joined = new ServerRoom(
-            peer, new RoomWish(code) { Me = me, WantsList = options.HasMemberList, KeepState = options.KeepState }, options);
+        var wish = new RoomWish(code) { Me = me, WantsList = options.HasMemberList, KeepState = Room.Finite(options.KeepState) };
+        var joined = new ServerRoom(peer, wish, options);
         await joined.Session.EnterAsync().ConfigureAwait(false);
         return joined;
     }

@@ -47,7 +47,7 @@ internal sealed class RoomGuard(RelayMemory memory, HttpContext http, Func<RoomA
             var enters = access.MayEnter;
             return new RoomPermit(request.Code, enters, enters && access.MayPublish, enters && access.MayWrite)
             {
-                KeepState = access.KeepState,
+                KeepState = access.KeepState is { } time ? Room.Finite(time) : null,
             };
         }
         catch (Exception failure)

@@ -5,6 +5,7 @@ using HyperToken.Relay.Clients;
 using HyperToken.Relay.Rooms;
 using HyperToken.Relay.Tests.Clients;
 using HyperToken.Relay.Tests.Overlay;
+using HyperToken.Relay.Tests.Protocol;
 using Microsoft.AspNetCore.Http;
 
 namespace HyperToken.Relay.Tests.Rooms;
@@ -104,6 +105,55 @@ public sealed class ServerRoomTests
         }
 
         folder.Delete(recursive: true);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_infinite_time_keeps_the_state(bool isWishOfServerCode)
+    {
+        await using var relay = await TestRelay.StartAsync(TestRelay.Lenient with
+        {
+            Authorize = _ => new(RoomAccess.Full with { KeepState = isWishOfServerCode ? null : Timeout.InfiniteTimeSpan }),
+        });
+        await using var room = await relay.Peer.JoinRoomAsync(
+            "room", new() { KeepState = isWishOfServerCode ? Timeout.InfiniteTimeSpan : TimeSpan.Zero });
+        using var page = await ProtocolClient.ConnectAsync(new Uri($"ws://{relay.Endpoint}/?hypertoken-client=2&hypertoken-start=room"));
+        await page.AskToEnterAsync("room");
+        Assert.Contains("room:joined", await page.NextAsync());
+
+        Assert.Equal(TimeSpan.FromDays(3650).TotalMilliseconds, Assert.Single((await relay.Relay.ListClientsAsync()).Rooms).KeepStateMs);
+    }
+
+    [Fact]
+    public async Task A_broadcast_that_looks_like_signalling_arrives()
+    {
+        await using var relay = await TestRelay.StartAsync(TestRelay.Lenient);
+        await using var listener = await relay.Peer.JoinRoomAsync("room", Recording);
+        await using var speaker = await relay.Peer.JoinRoomAsync("room");
+        await speaker.BroadcastAsync("call", new { Type = "webrtc-offer" });
+        await speaker.BroadcastAsync("end", 0);
+
+        var types = _events.OfType<RoomEvent.Message>().Select(message => message.Type);
+        await Patience.UntilAsync(() => types.Contains("end"), "it has the last");
+        Assert.Equal(["call", "end"], types);
+    }
+
+    [Fact]
+    public async Task An_actor_is_told_what_happens_in_its_room()
+    {
+        await using var relay = await TestRelay.StartAsync(TestRelay.Lenient);
+        using var inbox = Inbox.Create(relay.Peer.Extension.System);
+        await using var heard = await relay.Peer.JoinRoomAsync("room", new() { Receiver = inbox.Receiver });
+        await using var other = await relay.Peer.JoinRoomAsync("room", new() { User = "ann" });
+        await other.BroadcastAsync("goal", 1);
+        await other.SetAsync("score", 1);
+        await other.DisposeAsync();
+
+        Assert.Equal(other.Id, Assert.IsType<RoomEvent.Joined>(await inbox.ReceiveAsync(Patience.Limit)).Peer.Id);
+        Assert.Equal("ann", Assert.IsType<RoomEvent.Message>(await inbox.ReceiveAsync(Patience.Limit)).User);
+        Assert.Equal("score", Assert.IsType<RoomEvent.StateChanged>(await inbox.ReceiveAsync(Patience.Limit)).Key);
+        Assert.IsType<RoomEvent.Left>(await inbox.ReceiveAsync(Patience.Limit));
     }
 
     [Fact]
