@@ -79,7 +79,8 @@ internal sealed class Reloader(PeerSettings started, HyperTokenPeer peer, Action
         foreach (var name in applied)
             _inEffect[name] = values[name];
 
-        var result = new ReloadedEvent(jwtKeys == Jwt?.Thumbprints ? applied : [JwtKeyFile.Option, .. applied], [.. changed.Except(applied)]);
+        var reloaded = jwtKeys == Jwt?.Thumbprints ? applied : [JwtKeyFile.Option, .. applied];
+        var result = new ReloadedEvent(reloaded, [.. changed.Except(applied)]);
         output.Report(result);
         return result;
     }
