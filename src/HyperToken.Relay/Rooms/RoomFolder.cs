@@ -12,7 +12,7 @@ namespace HyperToken.Relay.Rooms;
 /// Stores the state that outlives its room, in a file for each room. A file is replaced as a whole, so a crash leaves the old one or
 /// the new. It holds <see cref="Magic"/>, the SHA-256 of the rest, and a <c>RoomWrites</c> of <c>relay.proto</c>.
 /// </summary>
-internal sealed class RoomFolder(string path, RoomList rooms, ILoggingAdapter log)
+internal sealed class RoomFolder(string path, RoomList rooms, RoomCopies stored, ILoggingAdapter log)
 {
     private const string Extension = ".room";
 
@@ -35,18 +35,16 @@ internal sealed class RoomFolder(string path, RoomList rooms, ILoggingAdapter lo
     /// </summary>
     public void Load(Instant now)
     {
-        foreach (var file in Directory.EnumerateFiles(path, "*" + Extension))
+        try
         {
-            try
-            {
-                var copy = Read(File.ReadAllBytes(file));
-                copy.LeftMs = copy.KeepMs;
-                rooms.Merge(copy, now);
-            }
-            catch (Exception wrong) when (wrong is IOException or UnauthorizedAccessException or InvalidDataException)
-            {
-                log.Warning("The state in {File} is not used: {Cause}", file, wrong.Message);
-            }
+            foreach (var file in Directory.GetFiles(path, $"*{Extension}"))
+                Load(file, now);
+            foreach (var draft in Directory.GetFiles(path, $"*{Extension}.*{WholeFile.DraftExtension}"))
+                File.Delete(draft);
+        }
+        catch (Exception wrong) when (wrong is IOException or UnauthorizedAccessException)
+        {
+            log.Warning("The folder {Folder} for the state of rooms cannot be used: {Cause}", path, wrong.Message);
         }
 
         rooms.Unsaved = [];
@@ -64,7 +62,7 @@ internal sealed class RoomFolder(string path, RoomList rooms, ILoggingAdapter lo
             return;
 
         var copies = unsaved.Select(code =>
-            (code, rooms.Find(code) is { IsLasting: true } room ? RoomSync.CopyOf(room, int.MaxValue, now).Single() : null)).ToArray();
+            (code, rooms.Find(code) is { IsLasting: true } room ? RoomCopies.Of(room, int.MaxValue, now).Single() : null)).ToArray();
         unsaved.Clear();
         _saving = Task.Run(() => Save(copies));
     }
@@ -77,10 +75,13 @@ internal sealed class RoomFolder(string path, RoomList rooms, ILoggingAdapter lo
         _saving.Wait();
     }
 
+    private static string NameOf(string code) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(code)).AsSpan(0, 16)) + Extension;
+
     private static RoomWrites Read(ReadOnlySpan<byte> bytes)
     {
         if (!bytes.StartsWith(Magic))
-            throw new InvalidDataException("It is no file of a room, or one of a later version.");
+            throw new InvalidDataException("It was changed like a text, is no file of a room, or is one of a later version.");
 
         var rest = bytes[Magic.Length..];
         return rest.Length >= SHA256.HashSizeInBytes && rest.StartsWith(SHA256.HashData(rest[SHA256.HashSizeInBytes..]))
@@ -91,13 +92,33 @@ internal sealed class RoomFolder(string path, RoomList rooms, ILoggingAdapter lo
     private static void Write(string file, RoomWrites copy)
     {
         var bytes = copy.ToByteArray();
-        using (var draft = File.Create(file + ".new"))
-        {
-            draft.Write([.. Magic, .. SHA256.HashData(bytes), .. bytes]);
-            draft.Flush(flushToDisk: true);
-        }
+        WholeFile.Write(file, [.. Magic, .. SHA256.HashData(bytes), .. bytes], isPrivate: true);
+    }
 
-        File.Move(file + ".new", file, overwrite: true);
+    private void Load(string file, Instant now)
+    {
+        try
+        {
+            var copy = Read(File.ReadAllBytes(file));
+
+            // Nothing would ever replace or delete such a file, so its state would come back at each start.
+            if (Path.GetFileName(file) != NameOf(copy.Room))
+                throw new InvalidDataException($"It is a copy. To use it, stop the relay and name it {NameOf(copy.Room)}.");
+
+            copy.LeftMs = copy.KeepMs;
+            stored.Merge(copy, now);
+            var taken = rooms.Find(copy.Room)?.State.Entries.Count ?? 0;
+            if (taken < copy.Entries.Count)
+            {
+                log.Warning(
+                    "Only {Taken} of {Count} keys in {File} fit into hypertoken.relay.room.memory. The next write there loses the others",
+                    taken, copy.Entries.Count, file);
+            }
+        }
+        catch (Exception wrong) when (wrong is IOException or UnauthorizedAccessException or InvalidDataException)
+        {
+            log.Warning("The state in {File} is not used: {Cause}", file, wrong.Message);
+        }
     }
 
     /// <returns>The rooms that have to be tried again.</returns>
@@ -106,8 +127,7 @@ internal sealed class RoomFolder(string path, RoomList rooms, ILoggingAdapter lo
         var failed = new List<string>();
         foreach (var (code, copy) in copies)
         {
-            var file = Path.Combine(
-                path, Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(code)).AsSpan(0, 16)) + Extension);
+            var file = Path.Combine(path, NameOf(code));
             try
             {
                 if (copy is not null)
