@@ -47,9 +47,7 @@ public sealed class PathTests(Browser browser) : PageTests(browser)
         });
     }
 
-    /// <summary>On a busy machine, Firefox has named such a path <c>direct</c>. The cause is not known.</summary>
     [BrowserFact(NeedsTurn = true)]
-    [Trait("Firefox", "Nightly")]
     public async Task A_turn_server_should_carry_messages_where_no_direct_path_exists()
     {
         using var turn = await LeaveOnlyTurnAsync();
@@ -68,6 +66,17 @@ public sealed class PathTests(Browser browser) : PageTests(browser)
         var second = await Visitor.OpenAsync(Browser, Relays[1], $"{{ room: '{await first.CreateRoomAsync()}' }}");
 
         await first.UsesAsync("turn", second);
+    }
+
+    [BrowserFact(NeedsTurn = true)]
+    public async Task A_path_through_a_turn_server_should_be_called_turn_even_if_its_packets_overtake_the_candidates()
+    {
+        using var turn = await LeaveOnlyTurnAsync();
+        var first = await Visitor.OpenAsync(Browser, Relays[0]);
+        await first.TakesCandidatesLateAsync();
+        var second = await Visitor.OpenAsync(Browser, Relays[1], $"{{ room: '{await first.CreateRoomAsync()}' }}");
+
+        await Task.WhenAll(first.UsesAsync("turn", second), second.UsesAsync("turn", first));
     }
 
     [BrowserFact]

@@ -84,6 +84,9 @@ internal sealed class Visitor
     /// <summary>From now on, its browser does not know at first where the path to a peer leads.</summary>
     public Task KnowsPathsLateAsync() => DoAsync("knowPathsLate()");
 
+    /// <summary>From now on, its browser learns the addresses of a peer only when the connection stands.</summary>
+    public Task TakesCandidatesLateAsync() => DoAsync("takeCandidatesLate()");
+
     /// <summary>Waits until it has heard another count so far. No number may be missing, come twice or come out of order.</summary>
     public Task HearsAsync(Visitor peer, int numbers) => UntilAsync(
         async () =>

@@ -64,6 +64,17 @@ export function knowPathsLate() {
     };
 }
 
+/** Lets a peer's packets overtake its candidates, as happens when a relay has much to do. */
+export function takeCandidatesLate() {
+    const { addIceCandidate } = RTCPeerConnection.prototype;
+    RTCPeerConnection.prototype.addIceCandidate = async function (candidate) {
+        while (this.connectionState !== 'connected')
+            await new Promise(resolve => this.addEventListener('connectionstatechange', resolve, { once: true }));
+
+        return addIceCandidate.call(this, candidate);
+    };
+}
+
 export const say = text => client.broadcast('text', text);
 
 /** The texts that have come, each with the id of the key that has signed it. */

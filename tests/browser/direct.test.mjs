@@ -14,6 +14,7 @@ globalThis.RTCPeerConnection = class {
     #others = [];
 
     localDescription = { index: connections.push(this.#channels) - 1 };
+    remoteDescription = { sdp: '' };
 
     createDataChannel(_, { id }) {
         const send = data => loses(data) || queueMicrotask(() => this.#others[id]?.onmessage({ data: data.buffer ?? data }));
@@ -39,6 +40,9 @@ before(async () => {
     [one, other] = await meet(relay.ready.clients, relay.ready.clients);
     for (const [page, { client }] of [[one, other], [other, one]])
         await page.until(() => page.client.peers.get(client.id).path === 'direct');
+
+    // Broadcasts take the relay until the greeting for the room is acknowledged.
+    await one.client.send(other.client.id, 'hello');
 });
 
 after(async () => {

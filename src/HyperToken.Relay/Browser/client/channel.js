@@ -109,11 +109,14 @@ export class Channel {
 
     // Not all browsers tell which pair is in use.
     const pair = stats.get(transport?.selectedCandidatePairId) ?? all.find(({ nominated, state }) => nominated && state === "succeeded");
-    const ends = [pair?.localCandidateId, pair?.remoteCandidateId];
-    const path = ends.some(id => stats.get(id)?.candidateType === "relay") ? "turn" : "direct";
+    const ends = [pair?.localCandidateId, pair?.remoteCandidateId].map(id => stats.get(id) ?? {});
     if (!this.#isInUse)
       return;
 
+    // If a packet from the peer's TURN server overtakes the candidate, Firefox calls that end "prflx" for good.
+    const isTurn = ({ candidateType, address, port }) =>
+      candidateType === "relay" || this.#connection.remoteDescription.sdp.includes(` ${address} ${port} typ relay`);
+    const path = ends.some(isTurn) ? "turn" : "direct";
     setTimeout(() => this.#attempt(() => this.#findPath()), PATH_PAUSE);
     if (path !== this.path) {
       this.path = path;
