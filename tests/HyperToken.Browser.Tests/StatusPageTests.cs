@@ -1,31 +1,57 @@
+using Microsoft.Playwright;
+
 namespace HyperToken.Browser.Tests;
 
 /// <summary>The page at the admin address.</summary>
 public sealed class StatusPageTests(Browser browser) : PageTests(browser), IDisposable
 {
-    private readonly string _config = Path.GetTempFileName();
+    private readonly string _folder = Directory.CreateTempSubdirectory("hypertoken-").FullName;
 
-    public void Dispose() => File.Delete(_config);
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [BrowserFact]
     public async Task The_cluster_should_be_shown_beside_the_peers_and_its_roles_should_stay_text()
     {
-        await File.WriteAllTextAsync(_config, """akka.cluster.roles = ["<b>web</b>"]""");
-        await Relays.StartAsync(1, "--cluster", "127.0.0.1:4053", "--admin", "127.0.0.1:0", "--name", "north", "--config", _config);
-        var page = await Browser.OpenAsync(Relays[0], "/demo");
+        var config = Path.Combine(_folder, "relay.conf");
+        await File.WriteAllTextAsync(config, """akka.cluster.roles = ["<b>web</b>"]""");
+        var page = await OpenAsync("--cluster", "127.0.0.1:4053", "--config", config);
 
-        await page.GotoAsync((await Relays[0].ReadyAsync()).GetProperty("admin").GetString()!);
+        await ShowsAsync(page, "#cluster td:visible", "127.0.0.1:4053 (this node)", "up, leader", "yes", "<b>web</b>");
+        await ShowsAsync(page, "#peers td:first-child", "north");
+    }
 
-        await ShowsAsync("#cluster td:visible", "127.0.0.1:4053 (this node)", "up, leader", "yes", "<b>web</b>");
-        await ShowsAsync("#peers td:first-child", "north");
+    [BrowserFact]
+    public async Task Rooms_subscriptions_and_encryption_should_be_shown()
+    {
+        var page = await OpenAsync();
+        var address = (await Relays[0].ReadyAsync()).GetProperty("address").GetString()!;
+        var log = Path.Combine(_folder, "log.db");
+        using var peer = NodeProcess.StartOn(
+            Browser.Machine, "peer", "--join", address, "--name", "south", "--message-log", log, "--subscription", "billing");
 
-        // Pages choose the codes of their rooms.
+        await ShowsAsync(page, "#subscriptions td:nth-child(-n+4):visible", "billing", "–", "south", "running");
+        await ShowsAsync(page, "#peers :is(th, td):last-child:visible", "encryption", "tls1.3", "tls1.3");
+
+        // Pages choose the codes of their rooms, so these must stay text.
         var member = await Browser.OpenAsync(Relays[0], "/hypertoken.js");
         await member.EvaluateAsync("import('/hypertoken.js').then(({ HyperToken }) => new HyperToken(undefined, { room: '<B>' }).ready)");
-        await ShowsAsync("#rooms td:nth-child(-n+3)", "<B>", "1", "1");
-        await ShowsAsync("#clients td:last-child", "<B>");
+        await ShowsAsync(page, "#rooms td:nth-child(-n+3):visible", "<B>", "1", "1");
+        await ShowsAsync(page, "#clients td:last-child:visible", "<B>");
+    }
 
-        Task ShowsAsync(string cells, params string[] texts) => Patience.UntilAsync(
-            async () => (await page.Locator(cells).AllTextContentsAsync()).SequenceEqual(texts), () => $"the page does not show {string.Join(" | ", texts)}");
+    private async Task<IPage> OpenAsync(params string[] options)
+    {
+        await Relays.StartAsync(1, ["--admin", "127.0.0.1:0", "--name", "north", .. options]);
+        var page = await Browser.OpenAsync(Relays[0], "/demo");
+        await page.GotoAsync((await Relays[0].ReadyAsync()).GetProperty("admin").GetString()!);
+        return page;
+    }
+
+    private static Task ShowsAsync(IPage page, string cells, params string[] texts)
+    {
+        IReadOnlyList<string> shown = [];
+        return Patience.UntilAsync(
+            async () => (shown = await page.Locator(cells).AllTextContentsAsync()).SequenceEqual(texts),
+            () => $"the page shows {string.Join(" | ", shown)} instead of {string.Join(" | ", texts)}");
     }
 }
