@@ -75,6 +75,31 @@ test('the view follows the peers, their number and the host', async () => {
     await until(() => component.view.memberCount === component.view.client.memberCount);
 });
 
+test('the view shows a new host that says so only after the old one has left', async t => {
+    const empty = await startRelay();
+    t.after(() => empty.stop());
+    let held = null;
+    class Holding extends WebSocket {
+        send(text) { return held ? held.push(() => super.send(text)) : super.send(text); }
+    }
+
+    // Outside rooms, each page says itself that it is the host.
+    const { client: ann } = new Page(empty.ready.clients);
+    await until(() => ann.isHost);
+    const { client: bob } = new Page(empty.ready.clients, { WebSocket: Holding });
+    await until(() => bob.peers.get(ann.id)?.isHost);
+    const component = await mount({}, empty.ready.clients);
+    await until(() => component.view.peers.get(ann.id)?.isHost && component.view.peers.has(bob.id));
+
+    held = [];
+    ann.close();
+    await until(() => bob.isHost && component.view.peers.size === 1 && component.view.memberCount === 2);
+    assert.equal(component.view.peers.get(bob.id).isHost, false);
+    held.splice(0).forEach(send => send());
+    held = null;
+    await until(() => component.view.peers.get(bob.id).isHost);
+});
+
 test('the view follows the state, and shows a write of its own at once', async () => {
     const ann = await enter('STATE');
     const component = await mount({ room: 'STATE' });
@@ -143,6 +168,26 @@ test('a lost connection is away until it is back, with the same client', async (
     await until(() => component.views.some(view => view.connection === 'away' && view.client === client));
     await until(() => component.view.connection === 'open');
     assert.equal(component.view.client, client);
+});
+
+test('a client that may not enter its room again is closed', async t => {
+    const variables = { HYPERTOKEN__RELAY__ROOM__MAX_MEMBERS: '2', HYPERTOKEN__RELAY__RESUME_LIMIT: '0 s' };
+    const small = await startRelayWith({ variables });
+    t.after(() => small.stop());
+    const network = await Network.to(small);
+    const heard = [];
+    const { client: stays } = new Page(small.ready.clients, { room: 'FULL' });
+    const component = await mount({ room: 'FULL', on: { error: ({ message }) => heard.push(message) } }, network.address);
+    await until(() => stays.memberCount === 2);
+
+    network.fail();
+    await until(() => stays.memberCount === 1);
+    await new Page(small.ready.clients, { room: 'FULL' }).client.ready;
+    network.mend();
+    component.sockets.forEach(socket => socket.terminate());
+
+    await until(() => /full/.test(component.view.error?.message));
+    assert.deepEqual([component.view.connection, component.view.client, heard.at(-1)], ['closed', null, component.view.error.message]);
 });
 
 test('failures are handed out, not thrown', async () => {

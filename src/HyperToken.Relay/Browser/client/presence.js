@@ -22,6 +22,7 @@ export class Presence {
   #arrival = null;
   #isDue = false;
   #count = 1;
+  #hosts = "";
 
   constructor(client) { this.#client = client; }
 
@@ -122,6 +123,11 @@ export class Presence {
       this.#client.emit("host", { isHost: this.isHost });
     if (this.#count !== peers.count)
       this.#client.emit("memberCount", { count: this.#count = peers.count });
+
+    // The hook for React copies `peers`, and no public event says that another of them is the host.
+    const hosts = [this.hostAmongMembers, ...this.#members.filter(peer => peer.member.isHost).map(peer => peer.id)].join();
+    if (this.#hosts !== hosts)
+      this.#client.emit("hypertoken:host", this.#hosts = hosts);
   }
 
   end() {
@@ -139,7 +145,9 @@ export class Presence {
     const here = asked.filter(peer => peer.isHere && !peer.leftAt);
     const answers = here.filter(({ member }) => member.heardAt >= since).length;
     const waited = Date.now() - since;
-    return this.#client.state.isAwaited ? waited > PATIENCE : answers === here.length || waited > (answers > 0 ? ANSWERS_LIMIT : FIRST_ANSWER_LIMIT);
+    return this.#client.state.isAwaited
+      ? waited > PATIENCE
+      : answers === here.length || waited > (answers > 0 ? ANSWERS_LIMIT : FIRST_ANSWER_LIMIT);
   }
 
   #publish() {

@@ -9,7 +9,7 @@ export function useRoom(address, options = {}) {
   const hasAddress = address !== null;
 
   // Each client has a store of its own, so the render that names another room already shows nothing of the old one.
-  const store = useMemo(() => new RoomStore(hasAddress), [hasAddress, address, describe(settings), settings.WebSocket]);
+  const store = useMemo(() => new RoomStore(hasAddress), [address, describe(settings), settings.WebSocket]);
   useEffect(() => store.configure({ me, on, settings }));
   useEffect(() => hasAddress ? store.connect(address) : undefined, [store]);
   return useSyncExternalStore(store.subscribe, store.view, store.view);

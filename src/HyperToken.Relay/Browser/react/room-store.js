@@ -1,10 +1,7 @@
 import { HyperToken } from "../hypertoken.js";
 
-/** What others do within so many milliseconds causes one render, and `client.peers`, which builds a Map, is read once for it. */
+/** Events within so many milliseconds cause one render, and one reading of `client.peers`, which builds a Map. */
 const PAUSE = 16;
-
-/** No event says which peer has become the host. The store looks again at doubling intervals, up to so many milliseconds. */
-const HOST_PATIENCE = 10_000;
 
 const EMPTY = { client: null, peers: new Map(), isHost: false, memberCount: undefined, state: Object.freeze({}), error: null };
 
@@ -20,8 +17,8 @@ export class RoomStore {
   #error = null;
   #arePeersStale = true;
   #isStateStale = true;
+  #wasInRoom = false;
   #timer;
-  #hostTimer;
 
   constructor(hasAddress) { this.#view = { ...EMPTY, connection: hasAddress ? "connecting" : "closed" }; }
 
@@ -88,12 +85,18 @@ export class RoomStore {
       if (client !== this.#client)
         return;
 
-      note?.(detail);
       this.#timer ??= setTimeout(() => this.#publish(), PAUSE);
+      note?.(detail);
     });
-    ["joined", "left", "changed", "path", "host"].forEach(type => on(type, () => this.#arePeersStale = true));
+    ["joined", "left", "changed", "path", "host", "hypertoken:host"].forEach(type => on(type, () => this.#arePeersStale = true));
     on("memberCount");
-    on("error", error => this.#error = error);
+    on("error", error => {
+      // A relay that refuses the room after a reconnection leaves the client in none, where its broadcasts would reach strangers.
+      // The page's listener hears the error first.
+      this.#error = error;
+      if (this.#wasInRoom && !client.room)
+        queueMicrotask(() => client === this.#client && this.#end("closed", error));
+    });
     on("away", () => this.#isAway = true);
     on("open", () => {
       this.#isAway = false;
@@ -117,14 +120,13 @@ export class RoomStore {
   #end(connection, error) {
     const client = this.#client;
     clearTimeout(this.#timer);
-    clearTimeout(this.#hostTimer);
     this.#client = this.#timer = this.#error = null;
-    this.#isReady = this.#isAway = false;
+    this.#isReady = this.#isAway = this.#wasInRoom = false;
     client?.close();
     this.#show({ ...EMPTY, connection, error });
   }
 
-  #publish(hostPause = PAUSE) {
+  #publish() {
     clearTimeout(this.#timer);
     this.#timer = null;
     if (!this.#isReady)
@@ -134,22 +136,9 @@ export class RoomStore {
     const { isHost, memberCount } = client;
     const peers = this.#arePeersStale ? keepUnchanged(this.#view.peers, client.peers) : this.#view.peers;
     const state = this.#isStateStale ? Object.freeze({ ...client.state }) : this.#view.state;
-    if (this.#arePeersStale)
-      this.#lookForHost(isHost || peers.size === 0 || [...peers.values()].some(peer => peer.isHost), 2 * hostPause);
-
+    this.#wasInRoom = client.room !== null;
     this.#arePeersStale = this.#isStateStale = false;
     this.#show({ client, peers, isHost, memberCount, state, error: this.#error, connection: this.#isAway ? "away" : "open" });
-  }
-
-  #lookForHost(isKnown, pause) {
-    clearTimeout(this.#hostTimer);
-    if (isKnown || pause > HOST_PATIENCE)
-      return;
-
-    this.#hostTimer = setTimeout(() => {
-      this.#arePeersStale = true;
-      this.#publish(pause);
-    }, pause);
   }
 
   #show(view) {
