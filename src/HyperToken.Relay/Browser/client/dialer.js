@@ -26,7 +26,7 @@ export class Dialer {
   #pause = FIRST_PAUSE;
   #timer;
 
-  constructor(addresses, { token = undefined, WebSocket = globalThis.WebSocket }, client, onWelcome) {
+  constructor(addresses, { token, WebSocket = globalThis.WebSocket }, client, onWelcome) {
     this.#client = client;
     [this.#findToken, this.#token] = typeof token === "function" ? [token] : [null, token];
     this.#Socket = WebSocket;

@@ -17,7 +17,7 @@ export class FileReceiver {
   constructor(peer) { this.#peer = peer; }
 
   /** Takes the beginning of a file, a part of it, or the news that it ends early. */
-  take({ file: id, part = "", at = undefined, isOver = false, ...head }) {
+  take({ file: id, part = "", at, isOver = false, ...head }) {
     if (isOver)
       return this.#close(id);
 
@@ -73,7 +73,8 @@ export class FileReceiver {
       return;
 
     this.#close(id);
-    const content = mime === undefined ? bytes.buffer : name === undefined ? new Blob([bytes], { type: mime }) : new File([bytes], name, { type: mime });
+    const content = mime === undefined ? bytes.buffer
+      : name === undefined ? new Blob([bytes], { type: mime }) : new File([bytes], name, { type: mime });
     this.#peer.tell("message", { type, payload: content, isBroadcast });
   }
 

@@ -15,7 +15,7 @@ let lastFile = 0;
  * Sends binary content chunk by chunk. Where it can, it takes a shortcut that may lose parts: one broadcast through the relay for
  * several receivers, or plain bytes on a data channel for one. Each receiver then says what it has, and gets the rest over its link.
  */
-export async function sendFile(client, peers, type, content, { isBroadcast, onProgress = undefined }) {
+export async function sendFile(client, peers, type, content, { isBroadcast, onProgress }) {
   const blob = content instanceof Blob ? content : new Blob([content]);
   const { size } = blob;
   if (size > MAX_FILES)
@@ -92,7 +92,8 @@ async function sendChunk(peer, chunk, isShared, progress) {
   const received = isShared || isDirect ? (await peer.questions.ask({ file, upTo: at + bytes.length })).payload : at;
   if (!(received >= at + bytes.length)) {
     await inTurn(peer, () => Promise.all([...partsOf(chunk, LINK_PART, received)].map(({ at: start, part }) =>
-      peer.push(JSON.stringify({ file, at: start, part: toBase64(part) })).then(() => isShared || isDirect || progress(start + part.length)))));
+      peer.push(JSON.stringify({ file, at: start, part: toBase64(part) }))
+        .then(() => isShared || isDirect || progress(start + part.length)))));
   }
 
   progress(at + bytes.length);

@@ -156,7 +156,7 @@ export class KeptRoom {
     this.#client.post("", { replaces: `room:${type}`, write: () => complete(this.isActive && write()) });
   }
 
-  #takeHead({ at = {}, size = undefined, host = undefined }) {
+  #takeHead({ at = {}, size, host }) {
     for (const [stream, position] of Object.entries(at))
       this.#positions[stream] = Math.max(this.#positions[stream] ?? 0, position);
 

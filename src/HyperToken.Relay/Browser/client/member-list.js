@@ -46,7 +46,7 @@ export class MemberList {
     members.forEach(member => this.put(member));
   }
 
-  put({ id, address = id, client: version, rank, user = undefined, isMute = false, me: said = null }) {
+  put({ id, address = id, client: version, rank, user, isMute = false, me: said = null }) {
     const client = this.#client;
     const known = this.#members.get(id);
     const peer = client.peers.known(id, address);

@@ -57,6 +57,6 @@ export class Outbox {
 
   clear(error) {
     this.#size = 0;
-    this.#entries.splice(0).forEach(({ request, reject }) => (request ?? { reject }).reject?.(error));
+    this.#entries.splice(0).forEach(entry => (entry.request ?? entry).reject?.(error));
   }
 }

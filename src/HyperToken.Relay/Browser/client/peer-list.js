@@ -80,7 +80,10 @@ export class PeerList {
     const hasMoved = peer.address !== address;
     const stranger = hasMoved ? this.#byAddress.get(address) : null;
     this.#move(peer, address);
-    Object.assign(peer, { id, user: author.user, isMember: true, version: Math.max(peer.version, version) });
+    peer.id = id;
+    peer.user = author.user;
+    peer.isMember = true;
+    peer.version = Math.max(peer.version, version);
     Object.assign(peer.member, { me, digest: 0, isHost: false });
     author.attach(peer);
     if (peer.held)

@@ -71,7 +71,7 @@ export class SharedState {
   }
 
   /** Server code has no links, so pages pass its writes on to those who get none from a relay. */
-  takeFromRelay(entries, from = null, user = undefined, isServer = false) {
+  takeFromRelay(entries, from = null, user, isServer = false) {
     for (const [key, stamp, text] of entries) {
       if (isNewer(stamp, text, this.#entries.get(key)))
         this.#set(key, stamp, text, from, user);
@@ -164,7 +164,7 @@ export class SharedState {
     return this.#size + sizeOf(text) - sizeOf(this.#entries.get(key)?.[1]);
   }
 
-  #set(key, stamp, text, from, user = undefined) {
+  #set(key, stamp, text, from, user) {
     const value = text === null ? undefined : readFrozen(text);
     const hasChanged = text !== (this.#entries.get(key)?.[1] ?? null);
     this.#size = this.#sizeWith(key, text);
