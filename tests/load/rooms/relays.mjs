@@ -3,21 +3,21 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { WebSocket } from 'ws';
 import { ServerProcess } from '../server-process.mjs';
 
-const count = 3;
+export const relayCount = 3;
 const joinLimit = 60_000;
 
 /** Starts relays with default settings, except that all pages may come from one address, and waits until they know each other. */
 export async function startRelays(program) {
     const command = `env HYPERTOKEN__RELAY__MAX_CLIENTS_PER_ADDRESS=1000000 '${program.replaceAll("'", "'\\''")}' relay`;
     const relays = [];
-    while (relays.length < count) {
+    while (relays.length < relayCount) {
         const join = relays.map(({ port }) => `--join ws://127.0.0.1:${port}`).join(' ');
         relays.push(await ServerProcess.start(`relay ${relays.length + 1}`, `${command} --listen 127.0.0.1:{port} ${join}`));
     }
 
     const end = Date.now() + joinLimit;
     for (const relay of relays) {
-        while (await relaysNamedBy(relay) < count - 1) {
+        while (await relaysNamedBy(relay) < relayCount - 1) {
             if (Date.now() > end)
                 throw new Error(`${relay.name} has not found the others within ${joinLimit / 1000} s`);
 

@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { now, secondsSince } from './clock.mjs';
 import { print, printFaults, whole } from './print.mjs';
+import { relayCount } from './relays.mjs';
 import { Workers } from './workers.mjs';
 
 export const pollPause = 200;
@@ -44,8 +45,8 @@ export class Room {
         const newcomers = Array.from({ length: size - this.size }, (_, i) => this.size + i);
         const start = now();
         const { ready, withoutState } = await this.workers.sum('enter', worker => ({
-            // Relays take turns by the index, so this gives each worker pages at all three.
-            indexes: newcomers.filter(index => Math.floor(index / 3) % workers === worker),
+            // Relays take turns by the index, so this gives each worker pages at all of them.
+            indexes: newcomers.filter(index => Math.floor(index / relayCount) % workers === worker),
             atOnce: Math.ceil(atOnce / workers),
             state: this.#state,
             patience,
