@@ -71,6 +71,7 @@ networks:
 
 configs:
   settings:
+    name: hypertoken-settings-${SETTINGS_VERSION:-1}
     file: ../hocon/swarm.conf
 
 # Examples. Write your own into these files before you open a port to others. Swarm never changes a secret, so each version has a name.

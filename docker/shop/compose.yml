@@ -16,8 +16,8 @@ x-container: &container
 x-node: &node
   <<: *container
   command: >-
-    service --urls=http://0.0.0.0:8080 --cluster-listen=0.0.0.0 "--seeds=node1:4053 node2:4053" --admin=0.0.0.0:9100
-    --HyperToken:Log:Path=/data/log.db
+    service --urls=http://0.0.0.0:8080 --cluster-listen=0.0.0.0 "--seeds=node1:4053 node2:4053 node3:4053"
+    --admin=0.0.0.0:9100 --HyperToken:Log:Path=/data/log.db
 
 services:
   # Only this service builds the image. Compose would run several builds of it at once, and fail.

@@ -36,7 +36,7 @@ spec:
             - --urls=http://*:8080
             - --cluster-listen=$(POD_IP)
             - --cluster-host=$(POD_NAME).nodes
-            - --seeds=shop-0.nodes:4053 shop-1.nodes:4053
+            - --seeds=shop-0.nodes:4053 shop-1.nodes:4053 shop-2.nodes:4053
             - --admin=127.0.0.1:9100
             - --HyperToken:Address=ws://$(POD_NAME).nodes:8080
             - --HyperToken:Relay:Address=wss://shop.example/relay

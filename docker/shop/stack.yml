@@ -15,7 +15,7 @@ services:
     hostname: "shop-{{.Node.Hostname}}"
     environment:
       cluster-host: "shop-{{.Node.Hostname}}"
-      seeds: "shop-${SEED1:?name a machine}:4053 shop-${SEED2:?name another machine}:4053"
+      seeds: "shop-${SEED1:?name a machine}:4053 shop-${SEED2:?name a second one}:4053 shop-${SEED3:?name a third one}:4053"
       HyperToken__Address: "ws://shop-{{.Node.Hostname}}:8080"
       HyperToken__Relay__Address: "ws://{{.Node.Hostname}}:8080/relay"
       HYPERTOKEN_ADMIN_TOKEN_FILE: /run/secrets/admin-token

@@ -52,12 +52,12 @@ drain_a_machine() {
 
 cut_off_a_machine() {
     local n
-    n=$(machine_of shop-2)
-    note cut shop-2
+    n=$(machine_of shop-0)
+    note cut shop-0
     cut_off "$n"
     sleep "$1"
     reconnect "$n"
-    note healed shop-2
+    note healed shop-0
 }
 
 apply_secrets() {
@@ -86,5 +86,7 @@ use_namespace hypertoken
 write_secret hypertoken
 apply docker/kubernetes/*.yaml
 until_ok 300 "seven peers and three relays" has_peers 10
+kube delete pod relays-0 > /dev/null
+until_ok 120 "the relay with the key on its volume" has_peers 10
 say "docker/kubernetes: seven peers and three relays have found each other"
 say "passed"

@@ -6,7 +6,9 @@ source docker/testbed/machines.sh
 source docker/testbed/images.sh
 source docker/testbed/swarm.sh
 source docker/shop/trial.sh
-export SHOP_IMAGE=shop:test SEED1=machine1 SEED2=machine2 SECRETS=$secrets SECRETS_VERSION=1
+
+# The first seed node is the one that could form a second cluster, so the faults hit its machine. The manager has to stay reachable.
+export SHOP_IMAGE=shop:test SEED1=machine3 SEED2=machine2 SEED3=machine1 SECRETS=$secrets SECRETS_VERSION=1
 
 shop_addresses() { printf 'http://10.77.0.%s:8080\n' "${machines[@]}"; }
 container_logs() { echo "$work"/*/data/containers/*/*-json.log; }
@@ -28,11 +30,7 @@ scale() {
     done
 }
 
-kill_a_node() {
-    local task
-    task=$(task_on 1 shop_node)
-    on 1 kill "$task" > /dev/null
-}
+kill_a_node() { on 3 kill "$(task_on 3 shop_node)" > /dev/null; }
 
 drain_a_machine() {
     on 1 node update --availability drain machine2 > /dev/null

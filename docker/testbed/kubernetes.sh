@@ -1,4 +1,6 @@
 # Makes a Kubernetes cluster of the machines. Its control plane and DNS run at the switch. Sourced by bash, after machines.sh.
+require etcd kube-apiserver kube-controller-manager kube-scheduler kube-proxy kubelet kubectl coredns containerd iptables openssl
+require /usr/lib/cni/bridge
 control=10.77.0.254
 export KUBECONFIG=$work/kubeconfig
 
@@ -32,7 +34,7 @@ start_control_plane() {
     run_at_switch kube-proxy --kubeconfig "$KUBECONFIG" --proxy-mode iptables --hostname-override machine1 --oom-score-adj 0 \
         --conntrack-max-per-core 0 --conntrack-tcp-timeout-established 0 --conntrack-tcp-timeout-close-wait 0
 
-    # The times are those of kubeadm's DNS, so a pod's new address takes as long to get known as in a usual cluster.
+    # With these usual times, others find a pod's new address only after up to 30 s.
     cat > "$work/Corefile" <<END
 .:53 {
   bind $control
@@ -40,13 +42,12 @@ start_control_plane() {
     kubeconfig $KUBECONFIG test
     ttl 30
   }
-  cache 30 {
-    disable success cluster.local
-    disable denial cluster.local
-  }
+  cache 30
+  ready 127.0.0.1:8181
 }
 END
     run_at_switch coredns -conf "$work/Corefile"
+    until_ok 60 "CoreDNS" outside curl -sf http://127.0.0.1:8181/ready
 }
 
 configure_node() {
@@ -130,8 +131,6 @@ stop_pods() {
 # start_kubernetes IMAGES: starts the cluster, and loads an archive of images on each machine.
 start_kubernetes() {
     local n
-    require etcd kube-apiserver kube-controller-manager kube-scheduler kube-proxy kubelet kubectl coredns containerd iptables openssl
-    require /usr/lib/cni/bridge
     cleanups+=(stop_pods)
     start_control_plane
     export work net

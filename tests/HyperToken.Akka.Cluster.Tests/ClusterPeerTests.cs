@@ -1,5 +1,6 @@
 using System.Net;
 using Akka.Actor;
+using Akka.Event;
 using HyperToken.Overlay.Identity;
 using HyperToken.Peers;
 using HyperToken.Relay.Overlay;
@@ -119,8 +120,13 @@ public sealed class ClusterPeerTests : IAsyncLifetime
 
         await _nodes[1].PublishAsync(new Greeting("to the edge"));
         Assert.Equal(new Greeting("to the edge"), await heard.Task.WaitAsync(Patience.Limit));
-        await topics.PublishAsync("topic", new Greeting("from the edge"));
+        await topics.PublishAsync("topic", new Greeting("from the edge"), outside.ActorOf(Props.Empty));
         await Patience.UntilAsync(() => _nodes.All(node => node.Heard.Contains(new Greeting("from the edge"))), "both members have it");
+
+        // The log keeps its order, so a warning about the sender would come before this line.
+        member.System.Log.Warning("The object has arrived");
+        await member.Log.SaysAsync("The object has arrived");
+        Assert.DoesNotContain(member.Log.Warnings, warning => warning.Contains("akka://outside", StringComparison.Ordinal));
     }
 
     [Fact]

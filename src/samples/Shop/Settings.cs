@@ -24,13 +24,19 @@ internal static class Settings
         $"hypertoken.network-secret = {JsonSerializer.Serialize(settings.Words("network-secret"))}";
 
     /// <summary>Returns HOCON with the addresses of this node and of the seed nodes.</summary>
-    public static string ClusterHocon(this IConfiguration settings) => $$"""
-        akka.actor.provider = cluster
-        akka.remote.dot-netty.tcp {
-          hostname = "{{settings["cluster-listen"] ?? "127.0.0.1"}}"
-          public-hostname = "{{settings["cluster-host"] ?? "127.0.0.1"}}"
-          port = {{settings["cluster-port"] ?? "4053"}}
-        }
-        akka.cluster.seed-nodes = {{JsonSerializer.Serialize(settings.Words("seeds").Select(seed => $"akka.tcp://shop@{seed}"))}}
-        """;
+    public static string ClusterHocon(this IConfiguration settings)
+    {
+        var (host, port, seeds) = (settings["cluster-host"] ?? "127.0.0.1", settings["cluster-port"] ?? "4053", settings.Words("seeds"));
+
+        // The first seed node forms a cluster when all others answer that they have none, or after this time. When it has
+        // restarted, they often cannot answer within the default of 5 s, and there would be two clusters for good.
+        // For the other nodes, this is the pause between their attempts to join.
+        var seedTimeout = seeds[0] == $"{host}:{port}" ? "365 d" : "5 s";
+        return $$"""
+            akka.actor.provider = cluster
+            akka.remote.dot-netty.tcp { hostname = "{{settings["cluster-listen"] ?? host}}", public-hostname = "{{host}}", port = {{port}} }
+            akka.cluster.seed-nodes = {{JsonSerializer.Serialize(seeds.Select(seed => $"akka.tcp://shop@{seed}"))}}
+            akka.cluster.seed-node-timeout = {{seedTimeout}}
+            """;
+    }
 }

@@ -21,6 +21,7 @@ internal sealed class TopicReader(ExtendedActorSystem system)
     private readonly ILoggingAdapter _log = Logging.GetLogger(system, typeof(TopicReader));
     private readonly ConcurrentDictionary<string, long> _unreadable = new();
     private readonly Lazy<TopicWriter> _answerWriter = new(() => new TopicWriter(system));
+    private readonly string _localRoot = $"akka://{system.Name}/";
     private readonly int _jsonId = SerializerIdentifierHelper.GetSerializerIdentifierFromConfig(typeof(NewtonSoftJsonSerializer), system);
 
     /// <summary>The numbers of objects that no serializer of this node could read.</summary>
@@ -58,6 +59,11 @@ internal sealed class TopicReader(ExtendedActorSystem system)
     /// <summary>The askers of earlier versions have no inbox, and get their answers as any actor does.</summary>
     private IActorRef? SenderOf(TopicMessage message)
     {
+        // An actor system without Akka.Remote cannot be answered, and Akka.Remote would log a warning for each of its objects.
+        if (message.Sender.StartsWith("akka://", StringComparison.Ordinal)
+            && !message.Sender.StartsWith(_localRoot, StringComparison.Ordinal))
+            return system.DeadLetters;
+
         var sender = message.Sender.Length > 0 ? system.Serialization.DeserializeActorRef(message.Sender) : ActorRefs.NoSender;
         return sender is IInternalActorRef { IsLocal: false } remote && AnswerInbox.IsAskerPath(remote.Path)
             ? new RemoteAsker(system, _answerWriter.Value, remote, message.Topic)

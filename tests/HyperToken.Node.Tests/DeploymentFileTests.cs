@@ -1,0 +1,36 @@
+using System.Text.RegularExpressions;
+
+namespace HyperToken.Node.Tests;
+
+/// <summary>Mistakes in the files of <c>docker/</c> that the nightly runs on Swarm and Kubernetes would not show.</summary>
+public sealed partial class DeploymentFileTests
+{
+    [Theory]
+    [InlineData("docker/stack.yml")]
+    [InlineData("docker/shop/stack.yml")]
+    public void A_stack_should_name_its_version_because_older_clients_refuse_it_otherwise(string path) =>
+        Assert.Contains("version: \"3.9\"", LinesOf(path));
+
+    /// <summary>A key with an indent of two belongs to a block that all services share.</summary>
+    [Theory]
+    [InlineData("docker/compose.yml")]
+    [InlineData("docker/shop/compose.yml")]
+    public void One_service_should_build_the_image_because_parallel_builds_of_it_fail(string path) =>
+        Assert.StartsWith("    build:", Assert.Single(LinesOf(path), line => line.Contains("build:", StringComparison.Ordinal)));
+
+    [Fact]
+    public void The_advice_for_ipv6_should_move_every_listener()
+    {
+        var files = string.Join('\n', LinesOf("docker/Dockerfile").Concat(LinesOf("docker/kubernetes/settings.yaml")));
+        var listeners = Ipv4Listener().Matches(files);
+
+        Assert.Equal(2, listeners.Count);
+        Assert.All(listeners, listener => Assert.Contains(
+            $"{listener.Groups["name"]}: \"[::]:{listener.Groups["port"]}\"", string.Join('\n', LinesOf("docker/kubernetes/README.md"))));
+    }
+
+    private static string[] LinesOf(string path) => File.ReadAllLines(RepositoryFile.Find(path));
+
+    [GeneratedRegex(@"(?<name>HYPERTOKEN_\w+)(=|: )0\.0\.0\.0:(?<port>\d+)")]
+    private static partial Regex Ipv4Listener();
+}
