@@ -9,8 +9,9 @@ internal sealed record Order(Guid Id, string Article, string Customer, string Ta
 {
     public const string Topic = "orders";
 
+    /// <summary>Has the time, because a container's log notes only when it has read a line.</summary>
     public static string Describe(Confirmable<Order> message) =>
-        $"order {message.Message.Id}{(message.MayBeRepeated ? ", perhaps again" : "")}";
+        $"order {message.Message.Id} at {DateTime.UtcNow:O}{(message.MayBeRepeated ? ", perhaps again" : "")}";
 
     /// <summary>Tells everybody: actors get this object, and browsers, which cannot read .NET objects, get it as JSON.</summary>
     public async Task AnnounceAsync(HyperTokenPeer peer, HyperTokenTopics topics)

@@ -68,8 +68,12 @@ internal sealed partial class ShopJudge
     [GeneratedRegex(@"^(?!warehouse )(?<node>\S+) (hears:|bills|records|has joined|is stopping)")]
     private static partial Regex OwnLine();
 
-    [GeneratedRegex(@"^\S+ (?<verb>bills|records) .*order (?<id>[0-9a-f-]{36})(?<mark>, perhaps again)?")]
+    [GeneratedRegex(@"^\S+ (?<verb>bills|records) .*order (?<id>[0-9a-f-]{36}) at (?<at>\S+Z)(?<mark>, perhaps again)?")]
     private static partial Regex Delivery();
+
+    /// <summary>Two nodes may bill a customer's orders within a millisecond, and the times of their logs are not so exact.</summary>
+    private static LogLine WithOwnTime(LogLine line) =>
+        Delivery().Match(line.Text) is { Success: true } delivery ? line with { At = LogLine.TimeOf(delivery.Groups["at"].Value) } : line;
 
     private List<(ProcessHistory Process, LogLine Line)> AddProcesses()
     {
@@ -86,7 +90,7 @@ internal sealed partial class ShopJudge
             var hasSuccessor = containers.Skip(index + 1).Any(later => later.Node == node);
             var process = ProcessOf(node, lines, hasSuccessor);
             History.Processes.Add(process);
-            all.AddRange(lines.Select(line => (process, line)));
+            all.AddRange(lines.Select(line => (process, WithOwnTime(line))));
         }
 
         return all;

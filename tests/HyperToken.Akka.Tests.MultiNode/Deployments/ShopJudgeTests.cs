@@ -6,9 +6,10 @@ namespace HyperToken.MultiNode.Deployments;
 public sealed class ShopJudgeTests
 {
     private const string Id = "00000000-0000-0000-0000-000000000001";
-    private const string Bill = $"one bills Ada: 3.00 for Tea (order {Id})";
-    private const string MarkedBill = $"one bills Ada: 3.00 for Tea (order {Id}, perhaps again)";
-    private const string Record = $"one records order {Id}";
+    private const string Order = $"order {Id} at 2026-01-01T00:01:01.1234567Z";
+    private const string Bill = $"one bills Ada: 3.00 for Tea ({Order})";
+    private const string MarkedBill = $"one bills Ada: 3.00 for Tea ({Order}, perhaps again)";
+    private const string Record = $"one records {Order}";
 
     [Theory]
     [InlineData(null, Bill, Record)]
