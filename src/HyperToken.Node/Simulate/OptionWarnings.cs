@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.RegularExpressions;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Simulation.Options;
@@ -26,6 +27,23 @@ internal static partial class OptionWarnings
                 yield return $"{setting.OptionName} {text} is a list of {text.Split(',').Length} values, each for a run of its own; for one number, write {meant}.";
         }
     }
+
+    /// <summary>Names the times without a unit that are too short to be meant as milliseconds.</summary>
+    public static IEnumerable<string> OfMilliseconds(IEnumerable<KeyValuePair<SimulationSetting, string>> given) =>
+        from one in given
+        let plausible = LeastPlausibleMs(one.Key)
+        from time in BareEnd().Matches(one.Value).Select(match => match.Value)
+        where double.Parse(time, CultureInfo.InvariantCulture) is > 0 and var milliseconds && milliseconds < plausible
+        select $"{one.Key.OptionName} {one.Value}: {time} has no unit, and is read as {time} ms. "
+            + $"Write {time}s for seconds, or {time}ms to keep it.";
+
+    /// <summary>Peers hardly notice a shorter partition, and a shorter window is over before a frame has made its first hop.</summary>
+    private static double LeastPlausibleMs(SimulationSetting setting) => setting.Name switch
+    {
+        "partition" => 1_000,
+        "crashWindow" => 50,
+        _ => 0,
+    };
 
     private static string? WhyIdle(SimulationSetting setting, SimulationOptions run) => setting.Name switch
     {
@@ -65,6 +83,10 @@ internal static partial class OptionWarnings
     /// <summary>Leaves out lists such as <c>100,200</c>, which are more likely meant as lists.</summary>
     [GeneratedRegex("^[1-9]([0-9]?|[0-9]{2}(?=.*,0))(,[0-9]{3})+$")]
     private static partial Regex Thousands();
+
+    /// <summary>The end of <c>A..B</c> or <c>START+LENGTH</c>.</summary>
+    [GeneratedRegex(@"(?<=\.\.|\+)[0-9]+(\.[0-9]+)?(?=,|$)")]
+    private static partial Regex BareEnd();
 
     [GeneratedRegex("^[0-9]+,[0-9]+$")]
     private static partial Regex Fraction();

@@ -75,7 +75,14 @@ internal sealed class SimulateCommand
         if (settings.ScenarioWarning is { } wrongLine)
             error.WriteLine($"hypertoken: --scenario {wrongLine}");
 
-        foreach (var warning in OptionWarnings.OfCommas(Given(parsed)).Concat(OptionWarnings.OfIdleOptions(settings.Runs)))
+        string[] warnings =
+        [
+            .. OptionWarnings.OfCommas(Given(parsed)),
+            .. OptionWarnings.OfMilliseconds(Given(parsed)),
+            .. OptionWarnings.OfIdleOptions(settings.Runs),
+            .. settings.Runs.SelectMany(run => run.Options.GetFileWarnings()),
+        ];
+        foreach (var warning in warnings.Distinct())
             error.WriteLine($"hypertoken: {warning}");
 
         return new SimulateRun(settings, _simulator, RunProgress.On(error), output, error).Run;

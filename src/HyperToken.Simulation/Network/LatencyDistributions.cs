@@ -65,7 +65,7 @@ internal sealed class RegionDistribution : ILatencyDistribution
     public RegionDistribution(int[,] micros, ulong seed, bool isOfHosts)
     {
         (_seed, _micros, _isOfHosts) = (seed ^ Draw.Salt("region"), micros, isOfHosts);
-        MinMicros = Math.Max(1_000, micros.Cast<int>().Min() * 9L / 10);
+        MinMicros = Math.Max(1_000, Shortest(micros) * 9L / 10);
     }
 
     public long MinMicros { get; }
@@ -77,6 +77,16 @@ internal sealed class RegionDistribution : ILatencyDistribution
 
         long middle = _micros[RegionOf(sender), RegionOf(receiver)];
         return Math.Max(1_000, (middle * 9 / 10) + Draw.Below(bits, (middle / 5) + 1));
+    }
+
+    /// <summary>LINQ would box each of the millions of numbers in a measured matrix.</summary>
+    private static int Shortest(int[,] micros)
+    {
+        var shortest = int.MaxValue;
+        foreach (var each in micros)
+            shortest = Math.Min(shortest, each);
+
+        return shortest;
     }
 
     private static int[,] MicrosOf(RegionLatency options)

@@ -204,6 +204,9 @@ public sealed record SimulationOptions
         Topology.Kademlia => StrategyPlans.DefaultPlan(RoutingStrategy.Kademlia),
         _ => BroadcastPlan.Supernode,
     };
+
+    /// <summary>Returns a message for each doubt about the latency matrix and the churn trace, such as a number with two readings.</summary>
+    public IReadOnlyList<string> GetFileWarnings() => [.. FileWarnings.Of(this)];
 }
 
 /// <summary>How a simulated network is built.</summary>

@@ -137,7 +137,7 @@ public static class SimulationOptionsValidator
         if (options is { Churn: not null, ChurnTrace: not null })
             throw new SimulationOptionsException("churnTrace", "cannot be combined with churn", "one of the two");
 
-        if (options.ChurnTrace?.Absences.Max(each => (int?)each.Key) is { } highest && highest >= options.Peers)
+        if (options.ChurnTrace?.HighestPeer is { } highest && highest >= options.Peers)
             throw new SimulationOptionsException("churnTrace", $"names peer {highest}, and there are only {options.Peers}", $"peers from 0 to {options.Peers - 1}");
 
         if (options is { Crash: > 0, CrashSupernodes: > 0 })

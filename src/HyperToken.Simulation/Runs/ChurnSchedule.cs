@@ -27,7 +27,9 @@ internal sealed class ChurnSchedule(Func<int, IEnumerable<(long Leaves, long Ret
     public static ChurnSchedule? Of(SimulationOptions options) => options switch
     {
         { Churn: { } churn } => new(churn, options.Seed),
-        { ChurnTrace: { } trace } => new(peer => trace.Absences[peer].Select(each => ((long)each.Leaves.TotalMicroseconds, (long)each.Returns.TotalMicroseconds)), options.Seed),
+        { ChurnTrace: { } trace } => new(
+            peer => trace.AbsencesOf(peer).Select(each => ((long)each.Leaves.TotalMicroseconds, (long)each.Returns.TotalMicroseconds)),
+            options.Seed),
         _ => null,
     };
 

@@ -14,8 +14,6 @@ namespace HyperToken.Simulation.Runs;
 /// <summary>Runs the phases of a simulation in order.</summary>
 internal sealed class SimulationRun
 {
-    private static readonly TimeSpan AfterLastBroadcast = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan TimeToReattach = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan BuildLimit = TimeSpan.FromHours(6);
     private static readonly TimeSpan TimeToJoin = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RoleLimit = TimeSpan.FromMinutes(2);
@@ -179,8 +177,8 @@ internal sealed class SimulationRun
             return;
 
         var start = _world.Loop.Now;
-        var last = start + TimeOfLast();
-        var end = _options.Duration is { } duration ? start + duration : last + AfterLastBroadcast;
+        var times = new BroadcastTimes(_options);
+        var (last, end) = (start + times.Last, start + times.End);
         (FirstBroadcast, End) = (start, end);
         _world.Deliveries = new DeliveryLog(_options.Peers, _options.Broadcasts);
         _world.Links.Partition?.BeginAt(start);
@@ -191,7 +189,7 @@ internal sealed class SimulationRun
         if (_churn is not null)
             OrderChurn(_churn, upAtStart, start, end);
 
-        OrderBroadcasts(upAtStart, start);
+        OrderBroadcasts(upAtStart, start, times);
         var over = new EndOfBroadcasts(_world, last, end);
         var (events, allocated) = (_world.Events, GC.GetTotalAllocatedBytes());
         _world.Loop.RunUntil(() =>
@@ -202,22 +200,7 @@ internal sealed class SimulationRun
         BroadcastCost = (_world.Events - events, GC.GetTotalAllocatedBytes() - allocated);
     }
 
-    /// <summary>
-    /// Returns the time after which the simulation may end: after the last broadcast and the last crash, plus the time for
-    /// leaves to replace crashed supernodes.
-    /// </summary>
-    private TimeSpan TimeOfLast()
-    {
-        var broadcast = TimeOf(_options.Broadcasts - 1);
-        var crash = _options is { EffectiveCrash: > 0, CrashBefore: false } ? _options.CrashWindow.To : TimeSpan.Zero;
-        if (_options is { CrashSupernodes: > 0, CrashBefore: false })
-            crash += TimeToReattach;
-        return broadcast > crash ? broadcast : crash;
-    }
-
-    private TimeSpan TimeOf(int number) => TimeSpan.FromMicroseconds((long)(number * 1_000_000.0 / _options.Rate));
-
-    private void OrderBroadcasts(int[] upAtStart, Instant start)
+    private void OrderBroadcasts(int[] upAtStart, Instant start, BroadcastTimes times)
     {
         // A peer that will crash publishes nothing, because its message could be lost with it.
         var origins = upAtStart.Where(index => WillBeUp(index) && !_world.Peers[index].IsHostile).ToArray();
@@ -229,7 +212,7 @@ internal sealed class SimulationRun
 
         for (var number = 0; number < _options.Broadcasts; number++)
         {
-            var at = start + TimeOf(number);
+            var at = start + times.Of(number);
             if (OriginAt(origins, start, at) is { } origin)
                 _world.Orders.Add(origin, at, new PeerCommand.Publish(number));
         }

@@ -6,40 +6,72 @@ internal sealed record ChurnTrace
     public const string Allowed = "a CSV file with the columns peer (a number from 0), leaves and returns (seconds; empty for never); or none";
 
     private const double LongestSeconds = 1e9;
+    private static readonly TimeSpan Unit = TimeSpan.FromSeconds(1);
     private static readonly string[] Columns = ["peer", "leaves", "returns"];
 
     private readonly CsvFile _file;
 
+    /// <summary>Sorted, so that those of one peer lie together.</summary>
+    private readonly List<Absence> _absences;
+
     private ChurnTrace(CsvFile file)
     {
         _file = file;
-        var rows = file.Rows();
-        int[] places = [.. Columns.Select(name => Array.FindIndex(rows[0].Cells, cell => cell.Equals(name, StringComparison.OrdinalIgnoreCase)))];
+        var table = new CsvTable(file, (cells, _) => !PlacesIn(cells).Contains(-1));
+        var places = PlacesIn(table.FirstRow);
         if (Array.IndexOf(places, -1) is >= 0 and var missing)
             throw file.Wrong($"has no column {Columns[missing]} in its first row");
 
-        Absences = rows.Skip(1).Select(row => AbsenceIn(row.Line, [.. places.Select(place => row.Cells.ElementAtOrDefault(place) ?? "")])).OrderBy(each => each.Leaves).ToLookup(each => each.Peer);
-        if (Absences.SelectMany(ofPeer => ofPeer.Zip(ofPeer.Skip(1))).FirstOrDefault(pair => pair.Second.Leaves <= pair.First.Returns).Second is { } early)
-            throw file.Wrong($"has peer {early.Peer} leave in line {early.Line} while it is away");
+        var rows = table.Rows().Skip(1);
+        var numbers = new CellNumbers(file, table.Separator, rows, places);
+        _absences = new List<Absence>(numbers.Rows);
+        _absences.AddRange(rows.Select(row => AbsenceIn(row.Line, row[places[0]], row[places[1]], row[places[2]], numbers)));
+        _absences.Sort(Absence.Order);
+        foreach (var (earlier, later) in _absences.Zip(_absences.Skip(1)))
+        {
+            if (later.Peer == earlier.Peer && later.Leaves < earlier.Returns)
+                throw file.Wrong($"has peer {later.Peer} leave in line {later.Line} while it is away");
+        }
+
+        FirstLeave = _absences.Min(each => (TimeSpan?)each.Leaves);
+        Warnings = [.. table.Warnings, .. numbers.Warnings];
     }
 
     public string Path => _file.Path;
 
-    /// <summary>The absences of each peer, in order.</summary>
-    public ILookup<int, Absence> Absences { get; }
+    public int? HighestPeer => _absences is [.., var last] ? last.Peer : null;
+
+    public TimeSpan? FirstLeave { get; }
+
+    public IReadOnlyList<string> Warnings { get; }
 
     /// <exception cref="SimulationOptionsException">The file cannot be read, or is no such table.</exception>
-    public static ChurnTrace Read(string path) => new(CsvFile.Read(path, "churnTrace", Allowed));
+    public static ChurnTrace Read(string path) => new CsvFile(path, "churnTrace", Allowed).Load(file => new ChurnTrace(file));
+
+    /// <summary>Returns a peer's absences in order.</summary>
+    public IEnumerable<Absence> AbsencesOf(int peer)
+    {
+        var first = ~_absences.BinarySearch(new Absence(Line: 0, peer, TimeSpan.MinValue, TimeSpan.MinValue), Absence.Order);
+        return _absences.Skip(first).TakeWhile(each => each.Peer == peer);
+    }
 
     public bool Equals(ChurnTrace? other) => _file == other?._file;
 
     public override int GetHashCode() => Path.GetHashCode(StringComparison.Ordinal);
 
-    private Absence AbsenceIn(int line, string[] cells) =>
-        (CsvFile.NumberIn(cells[0]), CsvFile.NumberIn(cells[1]), cells[2].Length == 0 ? LongestSeconds : CsvFile.NumberIn(cells[2])) is
-            ( >= 0 and < SimulationOptions.MaxPeers and var peer, >= 0 and var leaves, <= LongestSeconds and var returns) && double.IsInteger(peer) && leaves <= returns
-            ? new Absence(line, (int)peer, TimeSpan.FromSeconds(leaves), TimeSpan.FromSeconds(returns))
-            : throw _file.Wrong($"has peer '{cells[0]}' leave at '{cells[1]}' and return at '{cells[2]}' in line {line}");
+    private static int[] PlacesIn(string[] cells) =>
+        [.. Columns.Select(name => Array.FindIndex(cells, cell => cell.Equals(name, StringComparison.OrdinalIgnoreCase)))];
 
-    internal sealed record Absence(int Line, int Peer, TimeSpan Leaves, TimeSpan Returns);
+    private Absence AbsenceIn(int line, string peer, string leaves, string returns, CellNumbers numbers) =>
+        numbers.Read(peer) is >= 0 and < SimulationOptions.MaxPeers and var index && double.IsInteger(index)
+        && numbers.ReadTime(leaves, Unit) is >= 0 and var from
+        && (returns.Length == 0 ? LongestSeconds : numbers.ReadTime(returns, Unit)) is <= LongestSeconds and var until && from <= until
+            ? new Absence(line, (int)index, TimeSpan.FromSeconds(from), TimeSpan.FromSeconds(until))
+            : throw _file.Wrong($"has peer '{peer}' leave at '{leaves}' and return at '{returns}' in line {line}");
+
+    internal readonly record struct Absence(int Line, int Peer, TimeSpan Leaves, TimeSpan Returns)
+    {
+        public static Comparer<Absence> Order { get; } = Comparer<Absence>.Create(
+            (a, b) => (a.Peer, a.Leaves, a.Returns, a.Line).CompareTo((b.Peer, b.Leaves, b.Returns, b.Line)));
+    }
 }

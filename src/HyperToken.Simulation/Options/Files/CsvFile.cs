@@ -1,75 +1,82 @@
-using System.Globalization;
+using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
 using HyperToken.UserInput;
-using Microsoft.VisualBasic.FileIO;
 
 namespace HyperToken.Simulation.Options.Files;
 
-/// <summary>A table as a spreadsheet saves it: with commas, or with semicolons or tabs and perhaps decimal commas. Lines that begin with # are comments.</summary>
+/// <summary>The file of a table, which is read line by line. Lines that begin with # are comments.</summary>
 /// <param name="Path">The file.</param>
-/// <param name="Text">Its content.</param>
-/// <param name="Setting">The setting that names it, for errors.</param>
-/// <param name="Allowed">What the file should look like, for errors.</param>
-internal sealed record CsvFile(string Path, string Text, string Setting, string Allowed)
+/// <param name="Setting">The setting that names it, for messages.</param>
+/// <param name="Allowed">The form that the file should have, for errors.</param>
+internal sealed record CsvFile(string Path, string Setting, string Allowed)
 {
     private const long MaxBytes = 256 << 20;
+    private const string SeparatorLine = "sep=";
 
+    /// <summary>Every run of a sweep names the file again, and a copy for each would fill the memory.</summary>
+    private static readonly ConditionalWeakTable<object, CsvFile> Loaded = [];
+
+    public long Bytes { get; private init; }
+
+    /// <summary>Makes files with other contents unequal.</summary>
+    public string Hash { get; private init; } = "";
+
+    /// <summary>Returns the result of <paramref name="read"/>, or an earlier one for the same content that is still in use.</summary>
     /// <exception cref="SimulationOptionsException">The file cannot be read.</exception>
-    public static CsvFile Read(string path, string setting, string allowed)
+    public TTable Load<TTable>(Func<CsvFile, TTable> read)
+        where TTable : class
     {
-        var file = new CsvFile(path, "", setting, allowed);
         try
         {
-            // A file that is read for every run of a sweep cannot be a pipe, and those have no length.
-            return new FileInfo(path).Length is > 0 and <= MaxBytes ? file with { Text = SavedText.Read(path) } : throw file.Wrong("is empty, or longer than 256 MiB");
+            var file = WithContent();
+            if (Loaded.FirstOrDefault(each => each.Value == file).Key is TTable known)
+                return known;
+
+            var table = read(file);
+            Loaded.Add(table, file);
+            return table;
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw file.Wrong($"cannot be read: {unreadable.Message.TrimEnd('.')}");
+            throw Wrong($"cannot be read: {unreadable.Message.TrimEnd('.')}");
         }
     }
 
-    /// <summary>Returns the rows with content, each with the number of its line.</summary>
-    public (int Line, string[] Cells)[] Rows()
+    /// <summary>Returns the separator that Excel's first line <c>sep=</c> names, or null.</summary>
+    public char? NamedSeparator() =>
+        AllLines().FirstOrDefault() is [.., var separator] line && line == SeparatorLine + separator ? separator : null;
+
+    /// <summary>Returns the lines with content.</summary>
+    public IEnumerable<(int Number, string Text)> Lines()
     {
-        if (Text.Contains('\0', StringComparison.Ordinal))
-            throw Wrong(SavedText.ProblemOf("\0")!.TrimEnd('.'));
-
-        var lines = Text.Split('\n').Select((text, index) => (Text: text, Number: index + 1))
-            .Where(line => line.Text.TrimStart(' ', '"') is not ['#', ..] && !line.Text.StartsWith("sep=", StringComparison.Ordinal) && line.Text.AsSpan().ContainsAnyExcept(" \t,;\""))
-            .ToArray();
-        var separator = lines is [var first, ..] ? "\t;".FirstOrDefault(first.Text.Contains, ',') : throw Wrong("has no rows");
-        var rows = lines.Select(line => (line.Number, Cells: CellsOf(line.Text, separator) ?? throw Wrong($"has a wrong quotation mark in line {line.Number}"))).ToArray();
-        foreach (var (number, cells) in rows)
+        foreach (var (index, line) in AllLines().Index())
         {
-            if (cells.Skip(rows[0].Cells.Length).Any(cell => cell.Length > 0))
-                throw Wrong($"has more cells in line {number} than in its first row; with decimal commas, part the cells by semicolons");
-            if (separator == ',' && cells.FirstOrDefault(cell => cell is [.., ',', _, _, _] && NumberIn(cell) is not null) is { } unclear)
-                throw Wrong($"has '{unclear}' in line {number}, which may be a decimal comma or part the thousands; write it without a comma");
-        }
+            if (line.Contains('\0', StringComparison.Ordinal))
+                throw Wrong(SavedText.ProblemOf("\0")!.TrimEnd('.'));
 
-        return rows;
+            var isRemark = line.AsSpan().TrimStart(" \"") is ['#', ..] || line.StartsWith(SeparatorLine, StringComparison.Ordinal);
+            if (!isRemark && line.AsSpan().ContainsAnyExcept(" \t,;\""))
+                yield return (index + 1, line);
+        }
     }
 
-    /// <summary>Returns null if the cell is no number.</summary>
-    public static double? NumberIn(string cell) =>
-        double.TryParse(cell.Replace(',', '.'), NumberStyles.Float, CultureInfo.InvariantCulture, out var number) && double.IsFinite(number) ? number : null;
-
-    public SimulationOptionsException Wrong(string problem) => new(Setting, $"names {Path}, which {problem}", Allowed);
-
-    private static string[]? CellsOf(string line, char separator)
+    public SimulationOptionsException Wrong(string problem)
     {
-        // The parser is slow, and large matrices have no quotes.
-        if (!line.Contains('"', StringComparison.Ordinal))
-            return line.Split(separator, StringSplitOptions.TrimEntries);
+        var encoding = SavedText.ProblemOf(problem) is { } cause ? $", and {cause.TrimEnd('.')}" : "";
+        return new(Setting, $"names {Path}, which {SavedText.ReplaceUndecodable(problem)}{encoding}", Allowed);
+    }
 
-        try
-        {
-            using var parser = new TextFieldParser(new StringReader(line)) { Delimiters = [$"{separator}"] };
-            return parser.ReadFields();
-        }
-        catch (MalformedLineException)
-        {
-            return null;
-        }
+    public string Warning(string doubt) => $"{Path} {doubt}.";
+
+    /// <summary>Files that were joined have byte-order marks in the middle.</summary>
+    private IEnumerable<string> AllLines() => File.ReadLines(Path, SavedText.Utf8).Select(line => line.TrimStart('\uFEFF'));
+
+    private CsvFile WithContent()
+    {
+        // A file that is read several times cannot be a pipe, and those have no length.
+        using var content = new FileInfo(Path).Length > 0 ? File.OpenRead(Path) : null;
+        return content is { CanSeek: true, Length: > 0 and <= MaxBytes }
+            ? this with { Bytes = content.Length, Hash = Convert.ToHexString(SHA256.HashData(content)) }
+            : throw Wrong("is empty, a pipe, or longer than 256 MiB");
     }
 }

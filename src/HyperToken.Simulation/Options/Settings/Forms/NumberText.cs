@@ -22,7 +22,8 @@ internal static class NumberText
 
     /// <summary>Returns null also for times that are too long to represent.</summary>
     public static TimeSpan? ReadMilliseconds(string text) =>
-        Read(text) is { } milliseconds && Math.Abs(milliseconds) <= NumberRange.Seconds.Max * 1000
+        (Read(text) ?? Units.ReadTime(text)?.TotalMilliseconds) is { } milliseconds
+        && Math.Abs(milliseconds) <= NumberRange.Seconds.Max * 1000
             ? TimeSpan.FromMilliseconds(milliseconds)
             : null;
 }

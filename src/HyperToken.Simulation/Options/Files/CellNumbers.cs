@@ -1,0 +1,99 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using HyperToken.UserInput;
+
+namespace HyperToken.Simulation.Options.Files;
+
+/// <summary>Reads the numbers of one table. Only its other numbers can tell whether <c>1.200</c> or <c>1,200</c> means 1.2 or 1200.</summary>
+internal sealed partial class CellNumbers
+{
+    private readonly HashSet<char> _decimalMarks = [];
+    private readonly Dictionary<char, (string Number, int Line)> _firstUnclear = [];
+    private readonly List<string> _warnings = [];
+
+    /// <summary>Looks through all numbers of a table.</summary>
+    /// <exception cref="SimulationOptionsException">Commas part the cells, and one in a number can be read in two ways.</exception>
+    public CellNumbers(CsvFile file, char separator, IEnumerable<CsvRow> rows, int[] columns)
+    {
+        foreach (var row in rows)
+        {
+            Rows++;
+            foreach (var column in columns)
+                Note(NumberOf(row[column]), row.Line);
+        }
+
+        foreach (var (mark, (number, line)) in _firstUnclear.Where(each => !_decimalMarks.Contains(each.Key)))
+        {
+            var (found, whole) = ($"has '{number}' in line {line}", Without(mark, number));
+            var remedy = $"write {whole} or {(number.EndsWith('0') ? number.TrimEnd('0').TrimEnd(mark) : $"{number}0")}";
+            if (PartsThousands(mark))
+                _warnings.Add(file.Warning($"{found}, which is read as {whole}, as other numbers have another decimal mark; {remedy}"));
+            else if (separator != ',')
+                _warnings.Add(file.Warning(FormattableString.Invariant($"{found}, which is read as {Parse(number)}; {remedy}")));
+            else if (mark == ',')
+                throw file.Wrong($"{found}, which may be a decimal comma or part the thousands; write it without a comma");
+        }
+    }
+
+    /// <summary>The number of rows that were looked through.</summary>
+    public int Rows { get; }
+
+    public IReadOnlyList<string> Warnings => _warnings;
+
+    /// <summary>Reads a time before the table's decimal mark is known, and so takes an unclear mark for that.</summary>
+    public static double? GuessTime(string cell, TimeSpan unit) => Parse(NumberOf(cell)) * FactorOf(cell, unit);
+
+    /// <summary>Returns null if the cell is no number.</summary>
+    public double? Read(string cell) =>
+        Parse(Unclear().IsMatch(cell) && cell[^4] is var mark && PartsThousands(mark) ? Without(mark, cell) : cell);
+
+    /// <summary>Returns a time in <paramref name="unit"/>, which is also that of a cell without one; null if the cell is no time.</summary>
+    public double? ReadTime(string cell, TimeSpan unit) => Read(NumberOf(cell)) * FactorOf(cell, unit);
+
+    private static int UnitLength(string cell)
+    {
+        var length = 0;
+        while (length < cell.Length && char.IsAsciiLetter(cell[^(length + 1)]))
+            length++;
+
+        return length;
+    }
+
+    private static string NumberOf(string cell) => cell[..^UnitLength(cell)].TrimEnd();
+
+    private static double? FactorOf(string cell, TimeSpan unit) =>
+        UnitLength(cell) is > 0 and var length ? Units.ReadTime($"1{cell[^length..]}") / unit : 1;
+
+    private static double? Parse(string text)
+    {
+        if (double.TryParse(text.Replace(',', '.'), NumberStyles.Float, CultureInfo.InvariantCulture, out var number))
+            return double.IsFinite(number) ? number : null;
+
+        return Grouped().Match(text) is { Success: true } grouped ? Parse(Without(grouped.Groups["mark"].Value[0], text)) : null;
+    }
+
+    private static string Without(char mark, string number) => number.Replace($"{mark}", "", StringComparison.Ordinal);
+
+    private static char OtherThan(char mark) => mark == '.' ? ',' : '.';
+
+    private bool PartsThousands(char mark) => !_decimalMarks.Contains(mark) && _decimalMarks.Contains(OtherThan(mark));
+
+    private void Note(string number, int line)
+    {
+        var last = number.AsSpan().LastIndexOfAny('.', ',');
+        if (last < 0 || _decimalMarks.Contains(number[last]))
+            return;
+
+        var mark = number[last];
+        if (Unclear().IsMatch(number))
+            _firstUnclear.TryAdd(mark, (number, line));
+        else if (Parse(number) is not null)
+            _decimalMarks.Add(number.AsSpan().Count(mark) == 1 ? mark : OtherThan(mark));
+    }
+
+    [GeneratedRegex("^[1-9][0-9]{0,2}[.,][0-9]{3}$")]
+    private static partial Regex Unclear();
+
+    [GeneratedRegex(@"^[1-9][0-9]{0,2}(?<mark>[.,'\u2019\p{Zs}])[0-9]{3}(\k<mark>[0-9]{3})*((?!\k<mark>)[.,][0-9]+)?$")]
+    private static partial Regex Grouped();
+}

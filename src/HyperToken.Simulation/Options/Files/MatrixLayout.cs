@@ -1,0 +1,49 @@
+namespace HyperToken.Simulation.Options.Files;
+
+/// <summary>Tells whether a latency matrix has names. Those can be numbers too, so that its first row looks like round trips.</summary>
+internal static class MatrixLayout
+{
+    public const double LongestMs = 120_000;
+
+    private static readonly HashSet<string> Blanks =
+        new(["", "-", "--", "\u2013", "\u2014", "x", "n/a", "#n/a", "na", "nan", "null", "none"], StringComparer.OrdinalIgnoreCase);
+
+    public static TimeSpan Unit { get; } = TimeSpan.FromMilliseconds(1);
+
+    /// <summary>Whether a cell says that there is no figure.</summary>
+    public static bool IsBlank(string cell) => Blanks.Contains(cell);
+
+    public static bool IsFirstRow(string[] cells, string[] next) => ColumnOf(next, NamesIn(cells)) >= 0 || HasOnlyRoundTrips(cells);
+
+    /// <summary>Returns the names in the first row, or null if it has round trips; and whether it might be the other way round.</summary>
+    public static (string[]? Names, bool IsInDoubt) Of(string[] first, string[] second)
+    {
+        var names = NamesIn(first);
+        if (!HasOnlyRoundTrips(first))
+            return (names, false);
+        if (ColumnOf(second, names) is not (>= 0 and var column))
+            return (null, false);
+
+        // Without names, the corner lies on the diagonal, and looks like the rest of it.
+        var (corner, diagonal) = (RoundTripIn(first[0]), RoundTripIn(second.ElementAtOrDefault(column + 1) ?? ""));
+        var isLikeDiagonal = (corner is null, corner is 0) == (diagonal is null, diagonal is 0);
+        if (!isLikeDiagonal || Counts(names, from: 0) || Counts(names, from: 1))
+            return (names, corner is not null);
+
+        var mayBeIds = corner is null && names.All(name => name.All(char.IsAsciiDigit)) && names.Distinct().Count() == names.Length;
+        return mayBeIds ? (names, true) : (null, false);
+    }
+
+    /// <summary>Columns after an empty cell hold notes.</summary>
+    private static string[] NamesIn(string[] first) => [.. first.Skip(1).TakeWhile(name => name.Length > 0)];
+
+    private static int ColumnOf(string[] row, string[] names) =>
+        row is [var name, ..] ? Array.FindIndex(names, each => each.Equals(name, StringComparison.OrdinalIgnoreCase)) : -1;
+
+    private static double? RoundTripIn(string cell) => CellNumbers.GuessTime(cell, Unit) is >= 0 and <= LongestMs and var ms ? ms : null;
+
+    private static bool HasOnlyRoundTrips(string[] cells) =>
+        cells.All(cell => IsBlank(cell) || RoundTripIn(cell) is not null) && !cells.All(IsBlank);
+
+    private static bool Counts(string[] names, int from) => names.Index().All(each => each.Item == $"{from + each.Index}");
+}

@@ -1,0 +1,108 @@
+namespace HyperToken.Simulation.Options.Files;
+
+/// <summary>Reads a table of round trips into one-way latencies, and keeps nothing else of its rows.</summary>
+internal sealed class MatrixReader
+{
+    private const int ShortestMicros = 1_000;
+    private const int Blank = -1;
+
+    private readonly CsvFile _file;
+    private readonly CsvTable _table;
+    private readonly string[]? _names;
+    private readonly bool _isInDoubt;
+    private readonly CellNumbers _numbers;
+
+    /// <exception cref="SimulationOptionsException">The file is no such table.</exception>
+    public MatrixReader(CsvFile file)
+    {
+        (_file, _table) = (file, new CsvTable(file, MatrixLayout.IsFirstRow));
+        (_names, _isInDoubt) = MatrixLayout.Of(_table.FirstRow, _table.Rows().ElementAtOrDefault(1).Cells ?? []);
+        _numbers = new CellNumbers(file, _table.Separator, Rows, [.. Enumerable.Range(Margin, _names?.Length ?? _table.FirstRow.Length)]);
+    }
+
+    public IEnumerable<string> Warnings => _table.Warnings.Concat(_numbers.Warnings).Concat(DoubtsOfNames().Select(_file.Warning));
+
+    /// <summary>The number of rows and columns that hold names.</summary>
+    private int Margin => _names is null ? 0 : 1;
+
+    private int Places => _names?.Length ?? _numbers.Rows;
+
+    private IEnumerable<CsvRow> Rows => _table.Rows().Skip(Margin);
+
+    /// <exception cref="SimulationOptionsException">The file is no such table.</exception>
+    public int[,] ReadMicros()
+    {
+        CheckSize();
+        var micros = new int[Places, Places];
+        foreach (var (from, row) in _names is null ? Rows.Index() : RowsByName(_names))
+        {
+            for (var to = 0; to < Places; to++)
+                micros[from, to] = MicrosIn(row[Margin + to], row.Line);
+        }
+
+        // Published tables leave out the diagonal, and some leave out one half.
+        for (var from = 0; from < Places; from++)
+        {
+            for (var to = 0; to < Places; to++)
+            {
+                if (micros[from, to] == Blank)
+                    micros[from, to] = from == to ? ShortestMicros : micros[to, from];
+                if (micros[from, to] == Blank)
+                    throw _file.Wrong($"has no round trip between {NameOf(from)} and {NameOf(to)}");
+            }
+        }
+
+        return micros;
+    }
+
+    private void CheckSize()
+    {
+        if (_names is null && Rows.Max(row => row.Width) is var width && (width > Places || _table.FirstRow.Length < Places))
+            throw _file.Wrong($"has no names, {width} columns and {Places} rows");
+        if (Places == 0 || _numbers.Rows < Places)
+            throw _file.Wrong($"names {Places} places in its first row, and has {_numbers.Rows} rows below it");
+
+        // Each pair of places needs a digit and a separator. A small file must not make us take the memory for a huge matrix.
+        if ((long)Places * (Places - 1) > _file.Bytes)
+            throw _file.Wrong($"has {Places} places, and too few round trips for them");
+    }
+
+    private IEnumerable<(int Place, CsvRow Row)> RowsByName(string[] names)
+    {
+        var places = names.Index().ToLookup(each => each.Item, each => each.Index, StringComparer.OrdinalIgnoreCase);
+        var isRead = new bool[names.Length];
+        foreach (var (index, row) in Rows.Index())
+        {
+            var place = places[row[0]].ToArray() switch
+            {
+                [] => throw _file.Wrong($"begins line {row.Line} with '{row[0]}', which is no name in its first row"),
+                [var only] => only,
+                var several when several.Contains(index) => index,
+                _ => throw _file.Wrong($"names '{row[0]}' twice, so its rows need the order of its columns; see line {row.Line}"),
+            };
+            if (isRead[place])
+                throw _file.Wrong($"has a second row for '{row[0]}' in line {row.Line}");
+
+            isRead[place] = true;
+            yield return (place, row);
+        }
+    }
+
+    private int MicrosIn(string cell, int line) => MatrixLayout.IsBlank(cell) ? Blank
+        : _numbers.ReadTime(cell, MatrixLayout.Unit) is >= 0 and <= MatrixLayout.LongestMs and var roundTrip
+            ? Math.Max(ShortestMicros, (int)(roundTrip * 500))
+            : throw _file.Wrong($"has '{cell}' in line {line}");
+
+    private string NameOf(int place) => _names?[place] ?? $"place {place + 1}";
+
+    private IEnumerable<string> DoubtsOfNames()
+    {
+        if (_names is null)
+            yield return $"has no names, and is read as {Places} places; if its first row holds names, begin it with the word from";
+        if (_isInDoubt)
+        {
+            yield return $"has only numbers in its first row and column, which are read as the names of {Places} places; "
+                + "if they are names, begin the row with the word from, and otherwise add names";
+        }
+    }
+}

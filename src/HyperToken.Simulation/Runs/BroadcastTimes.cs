@@ -1,0 +1,31 @@
+using HyperToken.Simulation.Options;
+
+namespace HyperToken.Simulation.Runs;
+
+/// <summary>The times of the broadcast phase, counted from the first broadcast.</summary>
+internal sealed class BroadcastTimes(SimulationOptions options)
+{
+    private static readonly TimeSpan AfterLastBroadcast = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan TimeToReattach = TimeSpan.FromSeconds(30);
+
+    /// <summary>
+    /// The time after which the simulation may end: after the last broadcast and the last crash, plus the time for leaves to replace
+    /// crashed supernodes.
+    /// </summary>
+    public TimeSpan Last
+    {
+        get
+        {
+            var broadcast = Of(options.Broadcasts - 1);
+            var crash = options is { EffectiveCrash: > 0, CrashBefore: false } ? options.CrashWindow.To : TimeSpan.Zero;
+            if (options is { CrashSupernodes: > 0, CrashBefore: false })
+                crash += TimeToReattach;
+            return broadcast > crash ? broadcast : crash;
+        }
+    }
+
+    /// <summary>The latest end.</summary>
+    public TimeSpan End => options.Duration ?? Last + AfterLastBroadcast;
+
+    public TimeSpan Of(int broadcast) => TimeSpan.FromMicroseconds((long)(broadcast * 1_000_000.0 / options.Rate));
+}
