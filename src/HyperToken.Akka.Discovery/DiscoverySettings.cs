@@ -40,6 +40,9 @@ internal sealed record DiscoverySettings
     {
         UnknownSettings.Refuse(system.Settings.Config, DefaultConfig, Root);
         system.Settings.InjectTopLevelFallback(DefaultConfig);
+        foreach (var time in new BareTimes(DefaultConfig).In(system.Settings.Config))
+            system.Log.Warning("{Message}", time.Warning(time.Path));
+
         var reader = new SettingsReader(system.Settings.Config, Root);
         var peer = reader.Section("peer");
         return new DiscoverySettings

@@ -115,6 +115,7 @@ public sealed class HyperTokenExtension : IExtension
     {
         options ??= new PeerOptions();
         var settings = options.Settings ?? Settings;
+        settings.Warnings.WriteTo(Limits);
         var keys = options.Keys ?? (options.Address is null ? null : KeyPair.Generate());
         if (keys is not null && options.Id is { } id && id != keys.Id)
             throw new ArgumentException($"The id {id} is not that of the key, {keys.Id}.", nameof(options));

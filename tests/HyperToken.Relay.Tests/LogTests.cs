@@ -96,6 +96,16 @@ public sealed class LogTests : TestKit
     }
 
     [Fact]
+    public async Task A_relay_should_warn_of_a_time_without_a_unit()
+    {
+        await using var server = await RelayServer.StartAsync(new IPEndPoint(IPAddress.Loopback, 0));
+        await using var peer = await StartPeerAsync();
+        var settings = ClientSettings.Create("hypertoken.relay.max-keep-state = 3600");
+
+        await EventFilter.Warning(contains: "max-keep-state is 3600 without").ExpectOneAsync(() => server.ServeAsync(peer, settings));
+    }
+
+    [Fact]
     public async Task A_relay_that_is_full_should_warn_once_however_many_clients_it_refuses()
     {
         await using var server = await RelayServer.StartAsync(new IPEndPoint(IPAddress.Loopback, 0));

@@ -33,6 +33,8 @@ public sealed record HyperTokenSettings
     // The first belongs to Akka, the next two to HyperToken.Relay, the others to HyperToken.Akka.Cmd and HyperToken.Akka.Hyperion.
     private static readonly string[] OthersSections = ["dispatcher", "relay", "listener", "cmd", "hyperion"];
 
+    private static readonly Lazy<BareTimes> Times = new(() => new BareTimes(DefaultConfig!));
+
     /// <summary>What the protocol of a peer runs on.</summary>
     public required PeerSettings Peer { get; init; }
 
@@ -80,6 +82,8 @@ public sealed record HyperTokenSettings
     /// <summary>Whether somebody has set what has no effect any more.</summary>
     internal bool HasOldSettings => Peer.Broadcast.Tree.OfferFirstSilence != new TreeSettings().OfferFirstSilence;
 
+    internal SettingWarnings Warnings { get; init; } = SettingWarnings.None;
+
     /// <summary>The defaults, as they stand in <c>reference.conf</c>.</summary>
     public static Config DefaultConfig { get; } =
         ConfigurationFactory.FromResource<HyperTokenSettings>("HyperToken.reference.conf");
@@ -109,6 +113,7 @@ public sealed record HyperTokenSettings
             SelectiveTopics = ReadSelective(reader.Section("topics")),
             DistributedPubSub = reader.Section("topics").Choice("distributed-pub-sub", Enum.GetValues<PubSubUse>()),
             SupernodePreset = preset,
+            Warnings = new([.. Times.Value.In(config)]),
             Peer = ReadPeer(reader, broadcast with { MaxFramePayloadBytes = maxFrameBytes - OldFrameOverhead }) with { Supernode = supernode },
         };
     }

@@ -158,12 +158,16 @@ internal sealed class SettingsReader
             : new(PathOf(name), "missing", allowed);
     }
 
-    private static string Describe(TimeSpan span) => span switch
+    public static string Describe(TimeSpan span)
     {
-        { TotalDays: >= 1 } => $"{span.TotalDays} d",
-        { TotalHours: >= 1 } => $"{span.TotalHours} h",
-        { TotalMinutes: >= 1 } => $"{span.TotalMinutes} m",
-        { TotalSeconds: >= 1 } => $"{span.TotalSeconds} s",
-        _ => $"{span.TotalMilliseconds} ms",
-    };
+        var (number, unit) = span switch
+        {
+            { TotalDays: >= 1 } => (span.TotalDays, "d"),
+            { TotalHours: >= 1 } => (span.TotalHours, "h"),
+            { TotalMinutes: >= 1 } => (span.TotalMinutes, "m"),
+            { TotalSeconds: >= 1 } => (span.TotalSeconds, "s"),
+            _ => (span.TotalMilliseconds, "ms"),
+        };
+        return string.Create(CultureInfo.InvariantCulture, $"{number:0.#####} {unit}");
+    }
 }

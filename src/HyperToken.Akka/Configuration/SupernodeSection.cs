@@ -8,6 +8,19 @@ namespace HyperToken.Configuration;
 internal static class SupernodeSection
 {
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
+    private static readonly SupernodeSettings Usual = new();
+
+    /// <summary>Stands in for the defaults of times, which <c>reference.conf</c> leaves to the preset. Null for other settings.</summary>
+    public static TimeSpan? UsualTimeOf(string path) => path switch
+    {
+        "hypertoken.supernode.min-uptime" => Usual.Minima.MinUptime,
+        "hypertoken.supernode.evaluation-interval" => Usual.EvaluationInterval,
+        "hypertoken.supernode.grace-period" => Usual.GracePeriod,
+        "hypertoken.supernode.heartbeat-interval" => Usual.HeartbeatInterval,
+        "hypertoken.supernode.election-delay" => Usual.ElectionDelay,
+        "hypertoken.supernode.announcement-wait" => Usual.AnnouncementWait,
+        _ => null,
+    };
 
     public static (string Preset, SupernodeSettings Settings) Read(SettingsReader reader)
     {

@@ -13,7 +13,7 @@ internal sealed class LogQuery(HyperTokenPeer peer) : IInspectionQuery
     public string Does => "how far its named subscriptions are behind, and the state of its log file";
 
     public async Task<object> AnswerAsync(string argument, CancellationToken stop) => argument.Length == 0
-        ? LogView.Of(await peer.InspectAsync().ConfigureAwait(false), peer.Log.Settings.NodeName)
+        ? LogView.Of(await peer.InspectAsync().ConfigureAwait(false), peer.Log.Settings)
         : throw new InspectionException($"'{Name}' takes nothing more, and '{argument}' was given.");
 }
 
@@ -25,15 +25,22 @@ internal sealed record LogView(
 
     public IReadOnlyList<string> Troubles { get; init; } = [];
 
-    public static LogView Of(PeerReport report, string nodeName)
+    /// <summary>This and the next are the retention of the log file; null without one.</summary>
+    public double? KeepForMs { get; init; }
+
+    public long? KeepBytes { get; init; }
+
+    public static LogView Of(PeerReport report, LogSettings settings)
     {
-        var log = report.Log;
+        var (log, nodeName) = (report.Log, settings.NodeName);
         return new LogView(
             report.Self.Id.ToString(), nodeName.Length > 0 ? nodeName : null, log.HasTwin, log.FileBytes, log.FileFailure,
             [.. log.Subscriptions.Select(SubscriptionView.Of)], log.Counters)
         {
             Unattended = [.. log.Unattended.Select(UnattendedView.Of)],
             Troubles = SubscriptionTroubles.Of(log),
+            KeepForMs = settings.Path is null ? null : Words.Milliseconds(settings.KeepFor),
+            KeepBytes = settings.Path is null ? null : settings.KeepBytes,
         };
     }
 }

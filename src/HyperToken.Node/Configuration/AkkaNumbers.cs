@@ -11,7 +11,7 @@ namespace HyperToken.Node.Configuration;
 /// </summary>
 internal static class AkkaNumbers
 {
-    private static readonly Lazy<Config> Defaults = new(() => ConfigurationFactory.Default()
+    public static readonly Lazy<Config> Defaults = new(() => ConfigurationFactory.Default()
         .WithFallback(ConfigurationFactory.FromResource<Akka.Remote.RemoteSettings>("Akka.Remote.Configuration.Remote.conf"))
         .WithFallback(ConfigurationFactory.FromResource<Akka.Cluster.ClusterSettings>("Akka.Cluster.Configuration.Cluster.conf"))
         .WithFallback(HyperTokenSettings.DefaultConfig));

@@ -48,6 +48,7 @@ internal static partial class ConfigFile
             }
 
             AkkaNumbers.Prepare(config, warning => error.WriteLine($"hypertoken: --config {path}: {warning}."));
+            TimeUnits.Complete(config, setting => $"--config {path}: {setting}", error);
             return config;
         }
         catch (Exception wrong) when (wrong is FormatException or NotSupportedException or ArgumentException or ConfigurationException or HyperTokenConfigurationException)

@@ -45,6 +45,13 @@ internal sealed class EnvironmentSettings
     /// <summary>The settings.</summary>
     public Config Config { get; }
 
+    /// <summary>Returns the settings after a warning for each time that needs a unit.</summary>
+    public Config Read(TextWriter error)
+    {
+        TimeUnits.Complete(Config, path => _names[path], error);
+        return Config;
+    }
+
     /// <summary>Says what is wrong with a setting. If a variable gave it, the message names the variable.</summary>
     public string Explain(HyperTokenConfigurationException wrong) =>
         _names.TryGetValue(wrong.Path, out var name) ? new HyperTokenConfigurationException(name, wrong.Found, wrong.Allowed).Message : wrong.Message;

@@ -53,7 +53,7 @@ internal sealed record UpSettings
         Set(commandLine, "hypertoken.broadcast.time-to-live", ttl);
         return ConfigurationFactory.ParseString(commandLine.ToString())
             .WithFallback(ActorSystemConfig.Forced)
-            .WithFallback(EnvironmentSettings.Current.Config)
+            .WithFallback(EnvironmentSettings.Current.Read(Console.Error))
             .WithFallback(path is null ? Config.Empty : ConfigFile.Read(path, Environment.GetEnvironmentVariable, Console.Error))
             .WithFallback(ActorSystemConfig.Defaults);
     }

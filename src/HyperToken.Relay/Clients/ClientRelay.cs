@@ -60,6 +60,7 @@ public sealed class ClientRelay : IAsyncDisposable
     /// <summary>Has these limits, tokens, origins and TURN servers count for the next clients. The other settings need a restart.</summary>
     internal void Reload(ClientSettings settings, OverlayListenerSettings listener)
     {
+        settings.Warnings.WriteTo(Memory.Peer.Extension.Limits);
         var running = Memory.Settings;
         Memory.Settings = settings with
         {
@@ -107,6 +108,7 @@ public sealed class ClientRelay : IAsyncDisposable
 
     private static async Task<ClientRelay> StartNewAsync(HyperTokenPeer peer, ClientSettings settings)
     {
+        settings.Warnings.WriteTo(peer.Extension.Limits);
         if (settings.RoomFolder is { } folder)
             RoomFolder.Prepare(folder);
 

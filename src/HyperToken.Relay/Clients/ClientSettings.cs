@@ -65,6 +65,8 @@ public sealed record ClientSettings
     /// <summary>How long a client may be silent before the relay pings it, and how long it may take to answer.</summary>
     public TimeSpan KeepAlive { get; init; } = TimeSpan.FromSeconds(20);
 
+    internal SettingWarnings Warnings { get; init; } = SettingWarnings.None;
+
     /// <summary>The defaults from <c>reference.conf</c>.</summary>
     public static Config DefaultConfig { get; } = ConfigurationFactory.FromResource<ClientSettings>("HyperToken.Relay.reference.conf");
 
@@ -79,6 +81,7 @@ public sealed record ClientSettings
         var tokens = reader.Secrets("client-token", AdminSettings.MinTokenLength);
         return new ClientSettings
         {
+            Warnings = new([.. new BareTimes(DefaultConfig).In(config)]),
             Relay = ReadRelay(reader),
             MaxClients = reader.Int("max-clients", 1, 1_000_000),
             MaxClientsPerAddress = reader.Int("max-clients-per-address", 1, 1_000_000),

@@ -23,7 +23,7 @@ public sealed class PeerQueriesTests : LiveTestKit
     [InlineData("links", "id waitingBroadcasts dropped links")]
     [InlineData("roles", "id role score estimatedPeers supernodes primaryLeaves standbyLeaves")]
     [InlineData("stats", "id connections contacts counters links frameErrors frameErrorsByKind uptimeMs memoryMiB gcPauseMs")]
-    [InlineData("log", "id nodeName isNameTaken fileBytes fileFailure subscriptions counters unattended troubles")]
+    [InlineData("log", "id nodeName isNameTaken fileBytes fileFailure subscriptions counters unattended troubles keepForMs keepBytes")]
     [InlineData("subscriptions", "id subscriptions more silentNodes")]
     [InlineData("lookup", "target from found queries rounds failures exhausted ms closest")]
     public async Task An_answer_is_a_record_with_just_these_fields(string name, string fields)

@@ -1,0 +1,64 @@
+using System.Globalization;
+using Akka.Configuration;
+using Akka.Configuration.Hocon;
+using HyperToken.UserInput;
+
+namespace HyperToken.Configuration;
+
+/// <summary>Finds times without a unit. HOCON reads them as milliseconds, and most people mean seconds.</summary>
+internal sealed class BareTimes
+{
+    private readonly Dictionary<string, TimeSpan> _defaults = [];
+
+    /// <param name="reference">The defaults, which tell times from other numbers.</param>
+    public BareTimes(Config reference)
+    {
+        for (var layer = reference; layer is not null; layer = layer.Fallback)
+            AddDefaults(layer.Root?.GetObject(), "");
+    }
+
+    /// <summary>Returns those for which milliseconds are implausible.</summary>
+    public IEnumerable<BareTime> In(Config config)
+    {
+        foreach (var (path, byDefault) in _defaults)
+        {
+            if (config.GetValue(path) is { } value && value.IsString()
+                && double.TryParse(value.GetString(), CultureInfo.InvariantCulture, out var number) && IsImplausible(number, byDefault))
+            {
+                yield return new BareTime(path, number);
+            }
+        }
+    }
+
+    /// <summary>Nobody counts minutes in milliseconds. Shorter times are suspect far below their default, unless they are whole seconds.</summary>
+    private static bool IsImplausible(double milliseconds, TimeSpan byDefault) => milliseconds is > 0 and < 1e14 && byDefault switch
+    {
+        { TotalMinutes: > 1 } => true,
+        { TotalSeconds: >= 1 } => milliseconds < byDefault.TotalMilliseconds / 4 && milliseconds % 1000 != 0,
+        _ => milliseconds <= byDefault.TotalMilliseconds / 10,
+    };
+
+    private void AddDefaults(HoconObject? section, string prefix)
+    {
+        foreach (var (name, value) in section?.Items ?? [])
+        {
+            var path = prefix + name;
+            if (value.GetObject() is { } inner)
+                AddDefaults(inner, $"{path}.");
+            else if (value.IsString() && (Units.ReadTime(value.GetString() ?? "") ?? SupernodeSection.UsualTimeOf(path)) is { } time)
+                _defaults.TryAdd(path, time);
+        }
+    }
+}
+
+internal sealed record BareTime(string Path, double Milliseconds)
+{
+    public string WithUnit => $"{Number} ms";
+
+    private string Number => Milliseconds.ToString("0.######", CultureInfo.InvariantCulture);
+
+    /// <param name="name">The name under which the user has given the setting.</param>
+    public string Warning(string name) =>
+        $"{name} is {Number} without a unit, and is read as {SettingsReader.Describe(TimeSpan.FromMilliseconds(Milliseconds))}. "
+        + $"Write {Number} s for seconds, or {WithUnit} to keep it.";
+}
