@@ -59,7 +59,7 @@ public sealed class TimeWithoutUnitTests
     [InlineData("--partition", "0.5@0+2000", null)]
     [InlineData("--crash-window", "0..300", null)]
     [InlineData("--crash-window", "0..0", null)]
-    public async Task An_option_of_the_simulator_should_get_a_warning_if_milliseconds_are_implausible(string name, string value, string? said)
+    public async Task A_simulation_should_warn_if_milliseconds_are_implausible(string name, string value, string? said)
     {
         var (exitCode, _, error) = await Verb.RunAsync("simulate", "--peers", "10", "--crash", "0.1", name, value);
 

@@ -30,7 +30,7 @@ internal sealed class BareTimes
         }
     }
 
-    /// <summary>Nobody counts minutes in milliseconds. Shorter times are suspect far below their default, unless they are whole seconds.</summary>
+    /// <summary>Nobody counts minutes in milliseconds. Shorter times are suspect far below their default, except whole seconds.</summary>
     private static bool IsImplausible(double milliseconds, TimeSpan byDefault) => milliseconds is > 0 and < 1e14 && byDefault switch
     {
         { TotalMinutes: > 1 } => true,

@@ -33,8 +33,6 @@ public sealed record HyperTokenSettings
     // The first belongs to Akka, the next two to HyperToken.Relay, the others to HyperToken.Akka.Cmd and HyperToken.Akka.Hyperion.
     private static readonly string[] OthersSections = ["dispatcher", "relay", "listener", "cmd", "hyperion"];
 
-    private static readonly Lazy<BareTimes> Times = new(() => new BareTimes(DefaultConfig!));
-
     /// <summary>What the protocol of a peer runs on.</summary>
     public required PeerSettings Peer { get; init; }
 
@@ -88,6 +86,8 @@ public sealed record HyperTokenSettings
     public static Config DefaultConfig { get; } =
         ConfigurationFactory.FromResource<HyperTokenSettings>("HyperToken.reference.conf");
 
+    private static BareTimes Times { get; } = new(DefaultConfig);
+
     /// <summary>Reads settings; what the configuration leaves out has its default.</summary>
     /// <param name="config">A configuration with or without a section <c>hypertoken</c>.</param>
     /// <exception cref="HyperTokenConfigurationException">A value is not allowed, or there is no such setting.</exception>
@@ -113,7 +113,7 @@ public sealed record HyperTokenSettings
             SelectiveTopics = ReadSelective(reader.Section("topics")),
             DistributedPubSub = reader.Section("topics").Choice("distributed-pub-sub", Enum.GetValues<PubSubUse>()),
             SupernodePreset = preset,
-            Warnings = new([.. Times.Value.In(config)]),
+            Warnings = new([.. Times.In(config)]),
             Peer = ReadPeer(reader, broadcast with { MaxFramePayloadBytes = maxFrameBytes - OldFrameOverhead }) with { Supernode = supernode },
         };
     }

@@ -37,7 +37,7 @@ internal static partial class OptionWarnings
         select $"{one.Key.OptionName} {one.Value}: {time} has no unit, and is read as {time} ms. "
             + $"Write {time}s for seconds, or {time}ms to keep it.";
 
-    /// <summary>Peers hardly notice a shorter partition, and a shorter window is over before a frame has made its first hop.</summary>
+    /// <summary>Peers hardly notice a shorter partition, and a shorter window is over before most frames have made one hop.</summary>
     private static double LeastPlausibleMs(SimulationSetting setting) => setting.Name switch
     {
         "partition" => 1_000,

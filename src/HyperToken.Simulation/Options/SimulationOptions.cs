@@ -205,7 +205,7 @@ public sealed record SimulationOptions
         _ => BroadcastPlan.Supernode,
     };
 
-    /// <summary>Returns a message for each doubt about the latency matrix and the churn trace, such as a number with two readings.</summary>
+    /// <summary>Returns a message for each doubt about the latency matrix and the churn trace, such as an unclear number.</summary>
     public IReadOnlyList<string> GetFileWarnings() => [.. FileWarnings.Of(this)];
 }
 

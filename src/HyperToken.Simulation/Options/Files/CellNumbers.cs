@@ -4,7 +4,7 @@ using HyperToken.UserInput;
 
 namespace HyperToken.Simulation.Options.Files;
 
-/// <summary>Reads the numbers of one table. Only its other numbers can tell whether <c>1.200</c> or <c>1,200</c> means 1.2 or 1200.</summary>
+/// <summary>Reads the numbers of one table. Only its other numbers can tell whether <c>1.200</c> means 1.2 or 1200.</summary>
 internal sealed partial class CellNumbers
 {
     private readonly HashSet<char> _decimalMarks = [];

@@ -24,6 +24,10 @@ internal static class MatrixLayout
         if (ColumnOf(second, names) is not (>= 0 and var column))
             return (null, false);
 
+        // NA is North America, too.
+        if (IsBlank(names[column]))
+            return (names, false);
+
         // Without names, the corner lies on the diagonal, and looks like the rest of it.
         var (corner, diagonal) = (RoundTripIn(first[0]), RoundTripIn(second.ElementAtOrDefault(column + 1) ?? ""));
         var isLikeDiagonal = (corner is null, corner is 0) == (diagonal is null, diagonal is 0);

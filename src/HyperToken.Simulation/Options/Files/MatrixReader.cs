@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace HyperToken.Simulation.Options.Files;
 
 /// <summary>Reads a table of round trips into one-way latencies, and keeps nothing else of its rows.</summary>
@@ -75,7 +77,7 @@ internal sealed class MatrixReader
         {
             var place = places[row[0]].ToArray() switch
             {
-                [] => throw _file.Wrong($"begins line {row.Line} with '{row[0]}', which is no name in its first row"),
+                [] => throw Unknown(row, names),
                 [var only] => only,
                 var several when several.Contains(index) => index,
                 _ => throw _file.Wrong($"names '{row[0]}' twice, so its rows need the order of its columns; see line {row.Line}"),
@@ -86,6 +88,14 @@ internal sealed class MatrixReader
             isRead[place] = true;
             yield return (place, row);
         }
+    }
+
+    private SimulationOptionsException Unknown(CsvRow row, string[] names)
+    {
+        // Such names look the same on the screen, and the program runs without the tables that would make them equal.
+        var hasAccents = (row[0] + string.Concat(names)).Select(char.GetUnicodeCategory).Contains(UnicodeCategory.NonSpacingMark);
+        var hint = hasAccents ? "; some accents are separate characters, so copy the name from there" : "";
+        return _file.Wrong($"begins line {row.Line} with '{row[0]}', which is no name in its first row{hint}");
     }
 
     private int MicrosIn(string cell, int line) => MatrixLayout.IsBlank(cell) ? Blank
