@@ -26,7 +26,7 @@ public sealed class TimeWithoutUnitTests
     [InlineData("hypertoken.log.confirm-timeout", "5000")]
     [InlineData("hypertoken.kademlia.query-timeout", "100")]
     [InlineData("hypertoken.broadcast.linger", "5")]
-    [InlineData("hypertoken.relay.max-keep-state", "0")]
+    [InlineData("hypertoken.relay.room.max-keep-state", "0")]
     [InlineData("hypertoken.kademlia.k", "8")]
     public void A_plausible_value_should_get_no_warning(string setting, string value) => Assert.Empty(Read(setting, value).Warnings);
 

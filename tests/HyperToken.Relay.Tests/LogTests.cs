@@ -100,7 +100,7 @@ public sealed class LogTests : TestKit
     {
         await using var server = await RelayServer.StartAsync(new IPEndPoint(IPAddress.Loopback, 0));
         await using var peer = await StartPeerAsync();
-        var settings = ClientSettings.Create("hypertoken.relay.max-keep-state = 3600");
+        var settings = ClientSettings.Create("hypertoken.relay.room.max-keep-state = 3600");
 
         await EventFilter.Warning(contains: "max-keep-state is 3600 without").ExpectOneAsync(() => server.ServeAsync(peer, settings));
     }
