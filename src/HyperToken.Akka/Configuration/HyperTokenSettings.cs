@@ -80,9 +80,13 @@ public sealed record HyperTokenSettings
     /// <summary>Whether somebody has set what has no effect any more.</summary>
     internal bool HasOldSettings => Peer.Broadcast.Tree.OfferFirstSilence != new TreeSettings().OfferFirstSilence;
 
+    internal SettingWarnings Warnings { get; init; } = SettingWarnings.None;
+
     /// <summary>The defaults, as they stand in <c>reference.conf</c>.</summary>
     public static Config DefaultConfig { get; } =
         ConfigurationFactory.FromResource<HyperTokenSettings>("HyperToken.reference.conf");
+
+    private static BareTimes Times { get; } = new(DefaultConfig);
 
     /// <summary>Reads settings; what the configuration leaves out has its default.</summary>
     /// <param name="config">A configuration with or without a section <c>hypertoken</c>.</param>
@@ -109,6 +113,7 @@ public sealed record HyperTokenSettings
             SelectiveTopics = ReadSelective(reader.Section("topics")),
             DistributedPubSub = reader.Section("topics").Choice("distributed-pub-sub", Enum.GetValues<PubSubUse>()),
             SupernodePreset = preset,
+            Warnings = new([.. Times.In(config)]),
             Peer = ReadPeer(reader, broadcast with { MaxFramePayloadBytes = maxFrameBytes - OldFrameOverhead }) with { Supernode = supernode },
         };
     }
