@@ -18,6 +18,7 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
     private readonly StreamLink _link;
     private readonly LinkSettings _settings;
     private readonly IActorRef _peer;
+    private long? _bytesAtDoubt;
     private bool _isRead;
     private bool _isWritten;
 
@@ -76,6 +77,12 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
                 _log.Debug("The other side has been silent, and has not answered a probe");
                 _link.Close(LinkCloseReason.Gone);
                 break;
+            case Doubted:
+                AskForSignOfLife();
+                break;
+            case AnswerDue:
+                CloseIfSilent();
+                break;
             case Read read:
                 _isRead = true;
                 OnStreamEnd(read.End);
@@ -90,6 +97,26 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
 
         if (_isRead && _isWritten)
             Context.Stop(Self);
+    }
+
+    /// <summary>Sends a ping and not a probe, because only some kinds of link answer probes.</summary>
+    private void AskForSignOfLife()
+    {
+        if (_bytesAtDoubt is not null)
+            return;
+
+        _bytesAtDoubt = _link.Report().Traffic.BytesIn;
+        _link.TrySend(FrameCodec.Encode(new PingFrame(Request: 0)), _link.LastUsed);
+        Timers.StartSingleTimer(nameof(AnswerDue), new AnswerDue(), _settings.HandshakeTimeout);
+    }
+
+    private void CloseIfSilent()
+    {
+        var isSilent = _link.Report().Traffic.BytesIn == _bytesAtDoubt;
+        _bytesAtDoubt = null;
+        _log.Debug("Another process has come with the key of the other side, which {Outcome}", isSilent ? "is gone" : "is still there");
+        if (isSilent && _link.IsOpen)
+            _link.Close(LinkCloseReason.Gone);
     }
 
     private void OnStreamEnd(StreamEnd end)
@@ -118,6 +145,15 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
 
     /// <summary>This side has closed the link.</summary>
     internal sealed record Closed(LinkCloseReason Reason) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
+
+    /// <summary>The other side may have died without a word.</summary>
+    internal sealed class Doubted : IInternalMessage
+    {
+        public static readonly Doubted Instance = new();
+    }
+
+    /// <summary>The time for a sign of life after <see cref="Doubted"/> is over.</summary>
+    private sealed record AnswerDue : IInternalMessage;
 
     /// <summary>Nothing more comes from the other side.</summary>
     private sealed record Read(StreamEnd End) : IDeadLetterSuppression, INoSerializationVerificationNeeded;

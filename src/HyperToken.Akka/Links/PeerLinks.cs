@@ -141,6 +141,11 @@ internal sealed class PeerLinks(
                 next.Close(LinkCloseReason.Twin);
                 break;
         }
+
+        // A peer that was killed and is back would be refused until the keep-alive finds its old link dead.
+        var isOtherProcess = next.Remote.Address != current.Remote.Address || next.Remote.Sequence > current.Remote.Sequence;
+        if (verdict != SecondLink.Verdict.Replaces && isOtherProcess)
+            (current as StreamLink)?.Doubt();
     }
 
     private void CloseExcessBeside(ILink newest, Instant now)

@@ -16,6 +16,8 @@ namespace HyperToken.Links;
 /// </summary>
 internal sealed class StreamLink : ILink, IThreadPoolWorkItem
 {
+    private const int ByChoice = 1, ByOtherCause = 2;
+
     private readonly IByteChannel _channel;
     private readonly LinkQueue _queue;
     private readonly FrameWriter _writer;
@@ -83,6 +85,9 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
 
     public bool IsOpen => Volatile.Read(ref _closed) == 0;
 
+    /// <summary>Whether this side has closed it in order, because it had no more use for it.</summary>
+    public bool IsClosedByChoice => Volatile.Read(ref _closed) == ByChoice;
+
     public bool IsEnded => _isEnded;
 
     public bool IsFaulty => _isFaulty;
@@ -140,6 +145,9 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         return verdict != KeepAlive.Verdict.Gone;
     }
 
+    /// <summary>Has the link closed unless the other side soon gives a sign of life.</summary>
+    public void Doubt() => _actor.Tell(LinkActor.Doubted.Instance, ActorRefs.NoSender);
+
     /// <summary>Sends this peer's record again if it has changed since it was last sent.</summary>
     public void SelfChanged()
     {
@@ -182,19 +190,20 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     /// Closes the link without losing a frame: it accepts nothing new, sends what waits, and reads until the other side has closed too. It reads
     /// nothing more from a side that has sent nonsense. If the link has failed or a peer has gone, it ends at once.
     /// </summary>
-    public void Close(LinkCloseReason reason) => Close(reason, reported: reason);
+    public void Close(LinkCloseReason reason) => Close(reason, reported: null);
 
-    /// <summary>Closes the link, and gives its own peer another reason than the other side.</summary>
-    public void Close(LinkCloseReason reason, LinkCloseReason reported)
+    /// <summary>Closes the link, and gives its own peer another reason than the other side, if it has one.</summary>
+    public void Close(LinkCloseReason reason, LinkCloseReason? reported)
     {
-        if (Interlocked.Exchange(ref _closed, 1) != 0)
+        var isByChoice = reported is null && reason is LinkCloseReason.Excess or LinkCloseReason.Surplus or LinkCloseReason.Leaving;
+        if (Interlocked.CompareExchange(ref _closed, isByChoice ? ByChoice : ByOtherCause, 0) != 0)
         {
             if (reason is LinkCloseReason.Gone)
                 Abort();
             return;
         }
 
-        _self.Peer.Tell(new PeerActor.LinkDown(this, reported), ActorRefs.NoSender);
+        _self.Peer.Tell(new PeerActor.LinkDown(this, reported ?? reason), ActorRefs.NoSender);
         if (reason is LinkCloseReason.Gone or LinkCloseReason.Overflow)
         {
             Abort();

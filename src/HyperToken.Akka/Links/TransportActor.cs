@@ -33,6 +33,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
     // The few streams that may not be in the book yet. A supernode has too many others to search them for each frame.
     private readonly HashSet<StreamLink> _opening = [];
     private readonly Connector _connector;
+    private readonly DialledLinks _dialled;
     private IActorRef? _drainedFor;
     private int _started;
 
@@ -46,6 +47,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
         _book = book;
         var dials = new Dials(_settings.Link.MaxDials, _settings.Link.MaxWaitingDials, new RandomSource(blueprint.RandomSeed).Fork());
         _connector = new Connector(blueprint.Diallers, dials, Self, HyperTokenExtension.For(Context.System).Limits);
+        _dialled = new DialledLinks(dials, id => OpenLinkTo(id) is not null, _log);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -177,6 +179,8 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
     {
         if (_drainedFor is not null)
             return false;
+
+        _dialled.Review(contact.Id, _clock.Now);
         if (PeerAddress.IsOfNetwork(contact.Address))
             return _connector.TryConnect(contact, frame, _clock.Now);
 
@@ -248,6 +252,9 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
 
         // The peer's record may have changed since the link put it into its first frame.
         link.SelfChanged();
+        if (dialled is not null && !link.IsWithinSystem)
+            _dialled.Add(link, dialled, _clock.Now);
+
         _streams.Add(link);
         _opening.Add(link);
         foreach (var frame in frames)
@@ -287,6 +294,9 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
     {
         _streams.Remove(link);
         _opening.Remove(link);
+        if (link.IsDialled)
+            _dialled.Review(link.Remote.Id, _clock.Now);
+
         foreach (var frame in link.Unanswered ?? [])
         {
             if (!TrySend(OpenLinkTo(link.Remote.Id), frame))

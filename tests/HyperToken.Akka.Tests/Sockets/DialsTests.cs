@@ -30,6 +30,25 @@ public sealed class DialsTests
     }
 
     [Fact]
+    public void An_address_whose_links_close_at_once_should_be_dialled_ever_more_rarely_until_one_lasts()
+    {
+        var (peer, dials) = (Peer(1), 0);
+        for (var now = Instant.Zero; now < Instant.Zero + TimeSpan.FromSeconds(24); now += TimeSpan.FromMilliseconds(100))
+        {
+            if (_dials.Add(peer, Ping, now) != Dials.Verdict.Begin)
+                continue;
+
+            _dials.End(peer, isReached: true, now);
+            Assert.Equal(++dials > 1, _dials.OnBriefLink(peer.Address, now));
+        }
+
+        Assert.InRange(dials, 6, 8);
+        _dials.OnUsefulLink(peer.Address);
+        Assert.False(_dials.OnBriefLink(peer.Address, Instant.Zero));
+        Assert.Equal(Dials.Verdict.Begin, Add(1));
+    }
+
+    [Fact]
     public void An_address_where_nobody_is_should_be_left_alone_for_a_while()
     {
         Add(1);

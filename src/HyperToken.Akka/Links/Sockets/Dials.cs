@@ -7,7 +7,7 @@ namespace HyperToken.Links.Sockets;
 
 /// <summary>
 /// Keeps track of the connections that a peer is opening: which frames wait for each, and which connections wait for their turn. After a failure
-/// it leaves an address alone for a while. Everything is bounded.
+/// it leaves an address alone for a while, and so it does if links to it close at once. Everything is bounded.
 /// </summary>
 internal sealed class Dials
 {
@@ -19,9 +19,14 @@ internal sealed class Dials
     /// <summary>The longest pause before an address that could not be reached is dialled again. The first pause is a second, and each is twice as long as the last.</summary>
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
 
+    /// <summary>The same for an address whose links close at once. It is shorter, because somebody is there and may soon accept.</summary>
+    private static readonly TimeSpan LongestBriefPause = TimeSpan.FromSeconds(8);
+
     private readonly Dictionary<PeerId, List<Frame?>> _dials = [];
     private readonly Queue<Contact> _waiting = new();
     private readonly DialBackoff _backoff;
+    private readonly DialBackoff _briefBackoff;
+    private readonly HashSet<string> _lastWasBrief = [];
     private readonly int _maxDialling;
     private readonly int _maxWaiting;
     private int _dialling;
@@ -31,6 +36,7 @@ internal sealed class Dials
         _maxDialling = maxDialling;
         _maxWaiting = maxWaiting;
         _backoff = new DialBackoff(MaxAddresses, random) { Limit = LongestPause };
+        _briefBackoff = new DialBackoff(MaxAddresses, random) { Limit = LongestBriefPause };
     }
 
     /// <summary>What the caller has to do for a frame.</summary>
@@ -61,7 +67,7 @@ internal sealed class Dials
             return Verdict.Wait;
         }
 
-        if (!_backoff.MayDial(contact.Address, now) || IsFull)
+        if (!_backoff.MayDial(contact.Address, now) || !_briefBackoff.MayDial(contact.Address, now) || IsFull)
             return Verdict.Refuse;
 
         _dials.Add(contact.Id, [frame]);
@@ -89,6 +95,30 @@ internal sealed class Dials
 
         _dialling--;
         return frames;
+    }
+
+    /// <summary>Notes a link that has closed at once. A single one is routine: both sides have dialled, or the other restarts.</summary>
+    /// <returns>Whether the address is left alone for a while now.</returns>
+    public bool OnBriefLink(string address, Instant now)
+    {
+        if (_lastWasBrief.Contains(address))
+        {
+            _briefBackoff.Failed(address, now);
+            return true;
+        }
+
+        if (_lastWasBrief.Count >= MaxAddresses)
+            _lastWasBrief.Clear();
+
+        _lastWasBrief.Add(address);
+        return false;
+    }
+
+    /// <summary>Notes a link that has served its purpose, and forgets the brief ones before it.</summary>
+    public void OnUsefulLink(string address)
+    {
+        _lastWasBrief.Remove(address);
+        _briefBackoff.Succeeded(address);
     }
 
     /// <summary>Returns the next contact to dial, or null if none waits or too many are being dialled.</summary>
