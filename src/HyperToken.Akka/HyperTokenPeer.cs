@@ -91,6 +91,9 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     /// <summary>Describes the certificate of its server for HTTPS; null without one.</summary>
     internal Func<CertificateDates>? Certificate { get; set; }
 
+    /// <summary>Returns why its subscription may be stuck, and the remedy. Only a program that knows its subscriber sets it.</summary>
+    internal Func<string?>? WhyStuck { get; set; }
+
     /// <summary>The strategy the peer follows now, read without asking its actor; <see cref="RoutingStrategy.Auto"/> until the peer has chosen one.</summary>
     internal RoutingStrategy Strategy => _memory.Strategy;
 

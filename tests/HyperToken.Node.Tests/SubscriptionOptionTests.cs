@@ -35,7 +35,7 @@ public sealed class SubscriptionOptionTests : IDisposable
             await unwritable.LogsAsync("Subscription 'billing' waits, because standard output cannot be written");
             using var status = NodeProcess.Start("status", Ready(publisher, "admin"), "--watch", "1");
             await status.ShowsAsync("\nbilling ");
-            await status.ShowsAsync("billing on shop has begun anew");
+            await status.ShowsAsync("billing on shop began without an earlier cursor, as is normal at a first start");
             Assert.Matches(@"(?m)^billing +– +shop +\w+ +[1-9]", status.Output);
             await unwritable.SignalAsync("TERM");
             await unwritable.ExitAsync();
@@ -45,6 +45,26 @@ public sealed class SubscriptionOptionTests : IDisposable
         using var back = NodeProcess.Start([.. subscriber, "--since", "all"]);
         await back.ShowsAsync("hypertoken subscriptions rewind billing TIME");
         Assert.Equal([("meanwhile", true), ("last", false)], await StopAfterAsync(back, "last"));
+    }
+
+    [LinuxFact]
+    [Trait("Category", "Slow")]
+    public async Task Output_that_nobody_reads_should_be_a_trouble()
+    {
+        var config = Path.Combine(_folder.Path, "peer.conf");
+        await File.WriteAllTextAsync(config, "hypertoken.log.confirm-timeout = 500 ms");
+        using var publisher = NodeProcess.Start([.. Peer, "--admin", "127.0.0.1:0"]);
+        await publisher.ShowsAsync("ready");
+        await publisher.Input.WriteLineAsync(new string('x', 2 << 20));
+
+        using var blocked = NodeProcess.StartInShell(
+            $"mkfifo '{_folder.Path}/pipe' && exec \"$@\" 1<> '{_folder.Path}/pipe'",
+            [.. Peer, "--join", Ready(publisher, "address"), "--config", config, "--subscription", "billing", "--since", "all"]);
+        using var status = NodeProcess.Start("status", Ready(publisher, "admin"), "--watch", "1");
+
+        await status.ShowsAsync("Nobody reads its standard output.");
+        Assert.Contains("Subscription 'billing' has been stuck at message", status.Output);
+        await Patience.UntilAsync(() => status.Output.Contains(" stuck  ", StringComparison.Ordinal), "the table says so too");
     }
 
     [Theory]

@@ -98,7 +98,11 @@ internal sealed class NamedSubscriber(HyperTokenPeer peer, TopicsHandle? topics,
         if (topics is not null)
             _registered = Peer.AskUnlessStoppedAsync(topics.Actor, new AddSubscriber(Registration, self));
 
-        TellLog(new StartSubscription(Key, self, clock.Now, Setup.AgoBy(clock.Calendar)) { Window = Setup.Window });
+        TellLog(new StartSubscription(Key, self, clock.Now, Setup.AgoBy(clock.Calendar))
+        {
+            Window = Setup.Window,
+            Timeout = Setup.Rules.Timeout,
+        });
     }
 
     /// <summary>The subscription goes on if it has another subscriber by now.</summary>

@@ -53,7 +53,7 @@ internal sealed record HostState(HyperTokenPeer Peer, PeerReport Report)
         if (Peer.Memory.Authentication?.Admission.RecentOtherSecret is { } stranger)
             yield return $"It has refused {stranger}, which uses another network secret. If that is one of yours, give both the same secrets and run 'hypertoken reload'.";
 
-        foreach (var sentence in SubscriptionTroubles.Of(Report.Log))
+        foreach (var sentence in SubscriptionTroubles.Of(Report.Log, Peer.WhyStuck?.Invoke()))
             yield return sentence;
     }
 

@@ -13,7 +13,7 @@ internal sealed class LogQuery(HyperTokenPeer peer) : IInspectionQuery
     public string Does => "how far its named subscriptions are behind, and the state of its log file";
 
     public async Task<object> AnswerAsync(string argument, CancellationToken stop) => argument.Length == 0
-        ? LogView.Of(await peer.InspectAsync().ConfigureAwait(false), peer.Log.Settings.NodeName)
+        ? LogView.Of(await peer.InspectAsync().ConfigureAwait(false), peer.Log.Settings.NodeName, peer.WhyStuck?.Invoke())
         : throw new InspectionException($"'{Name}' takes nothing more, and '{argument}' was given.");
 }
 
@@ -25,7 +25,7 @@ internal sealed record LogView(
 
     public IReadOnlyList<string> Troubles { get; init; } = [];
 
-    public static LogView Of(PeerReport report, string nodeName)
+    public static LogView Of(PeerReport report, string nodeName, string? whyStuck)
     {
         var log = report.Log;
         return new LogView(
@@ -33,7 +33,7 @@ internal sealed record LogView(
             [.. log.Subscriptions.Select(SubscriptionView.Of)], log.Counters)
         {
             Unattended = [.. log.Unattended.Select(UnattendedView.Of)],
-            Troubles = SubscriptionTroubles.Of(log),
+            Troubles = SubscriptionTroubles.Of(log, whyStuck),
         };
     }
 }
@@ -48,6 +48,8 @@ internal sealed record SubscriptionView(string Name, string? Topic, string State
     public int Parked { get; init; }
 
     public bool IsStalled { get; init; }
+
+    public bool IsStuck { get; init; }
 
     /// <summary>This and the next two describe the <see cref="SubscriptionReport.OldestFailure"/>, if there is one.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -67,6 +69,7 @@ internal sealed record SubscriptionView(string Name, string? Topic, string State
         Failing = report.Failing,
         Parked = report.Parked,
         IsStalled = report.IsStalled,
+        IsStuck = report.IsStuck,
         OldestFailed = report.OldestFailure is { } failure ? ObjectStamp.Format(failure.Id) : null,
         Attempts = report.OldestFailure?.Attempts,
         Cause = report.OldestFailure?.Cause,

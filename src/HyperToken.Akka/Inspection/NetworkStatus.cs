@@ -218,7 +218,7 @@ public sealed class NetworkStatus
             MemoryMiB = (int)(Environment.WorkingSet >> 20),
             Linked = [.. report.Links.Take(NodeStatus.MaxLinked).Select(link => link.Id.Prefix)],
             Encryption = [.. report.LinkReports.Select(link => link.Carrier?.Encryption).OfType<string>().CountBy(kind => kind)],
-            Subscriptions = [.. report.Log.Subscriptions.OrderByDescending(each => each.OldestFailure is not null)],
+            Subscriptions = [.. report.Log.Subscriptions.OrderByDescending(each => each.IsStuck || each.OldestFailure is not null)],
             SubscriptionCount = report.Log.Subscriptions.Count,
             Unattended = report.Log.Unattended,
             UnattendedCount = report.Log.Unattended.Count,

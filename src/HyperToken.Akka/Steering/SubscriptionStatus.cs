@@ -30,6 +30,9 @@ public sealed record SubscriptionStatus
     /// <summary>Whether failed or parked messages hold up the others.</summary>
     public bool IsStalled { get; init; }
 
+    /// <summary>Whether its subscriber has kept a message for two time-outs, without confirming or failing it.</summary>
+    public bool IsStuck { get; init; }
+
     internal static SubscriptionStatus Of(SurveyedSubscription found)
     {
         var (info, name, topic) = (found.Info, found.Info.Name, LoggedTopic.Show(found.Info.Name.Topic));
@@ -44,6 +47,7 @@ public sealed record SubscriptionStatus
             Failing = info.Failing,
             Parked = info.Parked,
             IsStalled = info.IsStalled,
+            IsStuck = info.IsStuck,
         };
     }
 }

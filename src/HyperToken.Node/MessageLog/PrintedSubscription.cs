@@ -14,11 +14,15 @@ namespace HyperToken.Node.MessageLog;
 /// <param name="since">The value of <c>--since</c>, or null.</param>
 internal sealed class PrintedSubscription(string name, string? since)
 {
+    private const string NotRead = "Nobody reads its standard output. Let the program at the other end read; the subscription then goes on.";
+
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
 
     private readonly SubscriptionStart _start = PastTime.TryParse(since, DateTimeOffset.UtcNow) is not { } time ? SubscriptionStart.Now
         : time > DateTimeOffset.UnixEpoch ? SubscriptionStart.At(time)
         : SubscriptionStart.Beginning;
+
+    private volatile string? _whyWaiting;
 
     /// <summary>Subscribes until the peer stops. The task ends when the subscription has begun.</summary>
     /// <param name="peer">The peer.</param>
@@ -26,6 +30,7 @@ internal sealed class PrintedSubscription(string name, string? since)
     /// <param name="eventsOf">Returns the events that a message is printed as.</param>
     public async Task BeginAsync(HyperTokenPeer peer, EventWriter output, Func<Confirmable<EnvelopeBody>, ProgramEvent[]> eventsOf)
     {
+        peer.WhyStuck = () => _whyWaiting;
         try
         {
             var subscriber = NamedStreams.SourceOf<EnvelopeBody>(peer, topics: null, new SubscriptionKey(Topic: "", name), _start, OnGap)
@@ -53,16 +58,19 @@ internal sealed class PrintedSubscription(string name, string? since)
     {
         foreach (var line in events.SelectMany(output.LinesOf))
         {
+            _whyWaiting = NotRead;
             while (await StandardStreams.WriteOutputAsync(line) is { } failure)
             {
                 if (peer.Stopped.IsCancellationRequested)
                     return;
 
+                _whyWaiting = $"Its standard output cannot be written: {failure}. Mend that; no restart is needed.";
                 peer.Extension.Limits.WarnOf(nameof(PrintedSubscription), $"Subscription '{name}' waits, because standard output cannot be written: {failure}.");
                 await Task.Delay(RetryAfter);
             }
         }
 
+        _whyWaiting = null;
         if (!StandardStreams.OutputClosed.IsCancellationRequested)
             message.Confirm();
     }

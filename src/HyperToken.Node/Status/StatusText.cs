@@ -107,8 +107,8 @@ internal static class StatusText
             $"{Printable.Of(node.Name)} has {node.SubscriptionCount - node.Subscriptions.Count} more: " +
             "'hypertoken inspect log' there shows all");
         var doubts = nodes.SelectMany(node => node.Subscriptions.Where(each => each.MayHaveLostCursor), (node, subscription) =>
-            $"{Printable.Of(subscription.Name)} on {Printable.Of(node.Name)} has begun anew. " +
-            "Unless that was its first start, its cursor is lost");
+            $"{Printable.Of(subscription.Name)} on {Printable.Of(node.Name)} began without an earlier cursor, as is normal at a " +
+            "first start. Only if it has run before has it missed messages");
         var failures = nodes.SelectMany(node => node.Subscriptions.Where(each => each.OldestFailed is not null), (node, each) =>
             Printable.Of($"oldest failed message of {each.Name} on {node.Name}: {each.OldestFailed}, " +
                 $"{Figure.Count(each.Attempts ?? 0, "attempt")}: {each.Cause}"));
@@ -190,7 +190,12 @@ internal static class StatusText
         Printable.Of(subscription.Name),
         Printable.Of(subscription.Topic ?? Figure.None),
         Printable.Of(node.Name),
-        subscription is { IsStalled: true, State: "running" } ? "stalled" : Printable.Of(subscription.State),
+        subscription switch
+        {
+            { State: "running", IsStalled: true } => "stalled",
+            { State: "running", IsStuck: true } => "stuck",
+            _ => Printable.Of(subscription.State),
+        },
         Text($"{subscription.Behind}"),
         Span(TimeSpan.FromMilliseconds(subscription.DelayMs)),
         Text($"{subscription.Unconfirmed}"),

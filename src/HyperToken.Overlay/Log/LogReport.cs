@@ -40,9 +40,20 @@ internal sealed record SubscriptionReport(
     /// <summary>Whether failed or parked messages hold up the others.</summary>
     public bool IsStalled { get; init; }
 
+    /// <summary>Whether its subscriber has kept a message for far too long, without confirming or failing it.</summary>
+    public bool IsStuck { get; init; }
+
+    /// <summary>That message, or null. Only the subscription's own node knows it.</summary>
+    public StuckMessage? StuckAt { get; init; }
+
     /// <summary>The oldest of the messages that are <see cref="Failing"/>, or else the oldest parked one, or null.</summary>
     public Failure? OldestFailure { get; init; }
 }
+
+/// <summary>A message for which a subscription waits.</summary>
+/// <param name="Id">See <see cref="Topics.ObjectStamp"/>.</param>
+/// <param name="For">How long it has waited.</param>
+internal sealed record StuckMessage(ulong Id, TimeSpan For);
 
 /// <summary>status.proto has the numbers of these values.</summary>
 internal enum SubscriptionState

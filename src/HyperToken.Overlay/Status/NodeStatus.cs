@@ -201,6 +201,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
         Failing = (uint)report.Failing,
         Parked = (uint)report.Parked,
         IsStalled = report.IsStalled,
+        IsStuck = report.IsStuck,
         OldestFailure = report.OldestFailure is { } failure
             ? new StatusFailure { Id = failure.Id, Attempts = (uint)failure.Attempts, Cause = failure.Cause, IsParked = failure.IsParked }
             : null,
@@ -214,6 +215,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
             Failing = Int(told.Failing),
             Parked = Int(told.Parked),
             IsStalled = told.IsStalled,
+            IsStuck = told.IsStuck,
             OldestFailure = told.OldestFailure is { } failure ? Read(failure) : null,
         };
 

@@ -22,6 +22,14 @@ public sealed class SubscriptionTroublesTests
     }
 
     [Fact]
+    public void A_stuck_subscription_should_be_a_trouble_with_its_likely_cause()
+    {
+        var stuck = Failing(attempts: 1) with { IsStuck = true, StuckAt = new StuckMessage(0xAB, TimeSpan.FromMinutes(5)) };
+
+        Assert.Contains("stuck at message 00000000000000ab for 5 min. Its handler has not returned", Assert.Single(TroublesOf(stuck)));
+    }
+
+    [Fact]
     public void A_subscription_without_a_subscriber_should_be_a_trouble_only_with_a_backlog()
     {
         var idle = Billing with { State = SubscriptionState.NoSubscriber };

@@ -20,7 +20,7 @@ internal sealed record SubscriptionLine(
     public static SubscriptionLine Of(SubscriptionStatus status) => new(
         SubscriptionChoice.KeyOf(status.Id), status.Id.Name, status.Id.IsGroup ? "group" : "named",
         status.Id.Topic.Length > 0 ? status.Id.Topic : null, SubscriptionChoice.NodeOf(status),
-        !status.HasSubscriber ? "noSubscriber" : status.IsStalled ? "stalled" : "running",
+        !status.HasSubscriber ? "noSubscriber" : status.IsStalled ? "stalled" : status.IsStuck ? "stuck" : "running",
         status.Behind, Math.Round(status.Delay.TotalMilliseconds), status.Failing, status.Parked);
 }
 

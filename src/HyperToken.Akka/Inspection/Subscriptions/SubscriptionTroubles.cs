@@ -18,11 +18,13 @@ internal static partial class SubscriptionTroubles
         log.Subscriptions.Concat(log.Unattended).Where(IsUnattended);
 
     /// <summary>Returns a sentence for each trouble, the worst first.</summary>
-    public static IReadOnlyList<string> Of(LogReport log)
+    /// <param name="log">The log's report.</param>
+    /// <param name="whyStuck">The cause and the remedy for a stuck subscription, if the program knows them.</param>
+    public static IReadOnlyList<string> Of(LogReport log, string? whyStuck = null)
     {
         var all = log.Subscriptions.Concat(log.Unattended)
-            .OrderByDescending(each => (each.IsStalled, IsUnattended(each), each.Failing > 0));
-        string[] sentences = [.. all.SelectMany(Of)];
+            .OrderByDescending(each => (each.IsStalled || each.IsStuck, IsUnattended(each), each.Failing > 0));
+        string[] sentences = [.. all.SelectMany(each => Of(each, whyStuck))];
         return sentences.Length <= MaxSentences ? sentences :
         [
             .. sentences[..(MaxSentences - 1)],
@@ -35,7 +37,7 @@ internal static partial class SubscriptionTroubles
 
     private static bool IsUnattended(SubscriptionReport report) => report is { State: SubscriptionState.NoSubscriber, Behind: > 0 };
 
-    private static IEnumerable<string> Of(SubscriptionReport report)
+    private static IEnumerable<string> Of(SubscriptionReport report, string? whyStuck)
     {
         var subject = $"Subscription '{Cut(report.Name)}'{(report.Topic.Length == 0 ? "" : $" of '{Cut(report.Topic)}'")}";
         var name = ToType(report.Name);
@@ -43,6 +45,12 @@ internal static partial class SubscriptionTroubles
         {
             yield return $"{subject} has no subscriber, and is {Count(report.Behind, "broadcast")} behind. " +
                 $"Start one, or forget it with 'hypertoken subscriptions delete {name}'.";
+        }
+        else if (report.StuckAt is { } stuck)
+        {
+            var id = ObjectStamp.Format(stuck.Id);
+            yield return $"{subject} has been stuck at message {id} for {Span(stuck.For)}. " + (whyStuck ??
+                "Its handler has not returned, or its actor or stream has not confirmed. Unless that is long work, mend it and restart.");
         }
         else if (report.OldestFailure is { IsParked: false } failure && (report.IsStalled || failure.Attempts >= AttemptsOfTrouble))
         {
@@ -62,6 +70,8 @@ internal static partial class SubscriptionTroubles
     }
 
     private static string Count(long number, string thing) => $"{number} {thing}{(number == 1 ? "" : "s")}";
+
+    private static string Span(TimeSpan span) => span.TotalMinutes < 2 ? $"{(long)span.TotalSeconds} s" : $"{(long)span.TotalMinutes} min";
 
     private static string Cut(string name) => name.Length <= MaxNameLength
         ? name

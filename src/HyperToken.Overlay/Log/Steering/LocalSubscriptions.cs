@@ -94,6 +94,7 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
             Failing = report.Failing,
             Parked = report.Parked,
             IsStalled = report.IsStalled,
+            IsStuck = report.IsStuck,
         };
 
     private IEnumerable<SubscriptionInfo> Idle()

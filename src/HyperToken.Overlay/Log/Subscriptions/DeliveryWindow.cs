@@ -47,6 +47,9 @@ internal sealed class DeliveryWindow(LogContext context)
     /// <summary>The number of those before the oldest open one.</summary>
     public long Removed => _open.First?.Value.Index ?? Added;
 
+    /// <summary>The time since which the oldest open message is the oldest. Before that, it may only have waited for its turn.</summary>
+    public Instant OldestSince { get; private set; }
+
     public void Add(Delivery delivery) => Link(_byNumber[delivery.Number] = new LinkedListNode<Delivery>(delivery));
 
     /// <summary>Returns a delivery, or null if it is confirmed or belongs to an earlier run of the subscription.</summary>
@@ -78,11 +81,13 @@ internal sealed class DeliveryWindow(LogContext context)
     {
         (node.Value.IsParked ? _parked : _open).AddLast(node);
         node.Value.Index = node.Value.IsParked ? 0 : Added++;
+        OldestSince = node == _open.First ? context.Now : OldestSince;
         Count(node.Value, 1);
     }
 
     private void Unlink(LinkedListNode<Delivery> node)
     {
+        OldestSince = node == _open.First ? context.Now : OldestSince;
         node.List!.Remove(node);
         Count(node.Value, -1);
     }
@@ -123,6 +128,9 @@ internal sealed class Delivery(long number, EnvelopeBody message, Instant at, Tr
     public bool IsOut { get; set; }
 
     public int Offers { get; set; }
+
+    /// <summary>The time from which its subscriber could begin the latest attempt.</summary>
+    public Instant DueAt { get; set; }
 
     /// <summary>Only its window changes it.</summary>
     public Failure? Failure { get; set; }

@@ -132,6 +132,7 @@ internal sealed class NamedSubscription
             : _running is null ? SubscriptionState.Starting
             : _running.Writer.HasFailed ? SubscriptionState.CursorNotSaved
             : SubscriptionState.Running;
+        var stuck = _subscriber.FindStuck();
         return new SubscriptionReport(
             Key.ShownTopic, Key.ShownName, state, (long)behind + _window.FailingCount, _context.Now - oldest, _window.Open.Count,
                 _subscriber.GapCount)
@@ -141,6 +142,8 @@ internal sealed class NamedSubscription
             Parked = _window.Parked.Count,
             Failures = _subscriber.FailureCount,
             IsStalled = _subscriber.IsStalled,
+            IsStuck = stuck is not null,
+            StuckAt = stuck,
             OldestFailure = _window.Open.Concat(_window.Parked).FirstOrDefault(delivery => delivery.Failure is not null)?.Failure,
         };
     }

@@ -34,6 +34,17 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         || (window.FailingCount > 0 && (window.Open.Count > window.FailingCount || !window.HasRoom)
             && context.Now - _movedAt >= StalledAfter);
 
+    /// <summary>Returns the oldest open message if its subscriber has had it for two time-outs, and has said nothing of it.</summary>
+    public StuckMessage? FindStuck()
+    {
+        if (_subscriber is null || window.Open.FirstOrDefault() is not { IsOut: true } oldest)
+            return null;
+
+        var timeout = _subscriber.Timeout > context.Settings.ConfirmTimeout ? _subscriber.Timeout.Value : context.Settings.ConfirmTimeout;
+        var waited = context.Now - Instant.Min(context.Now, Instant.Max(oldest.DueAt, window.OldestSince));
+        return waited >= 2 * timeout ? new StuckMessage(oldest.Stamp.Id, waited) : null;
+    }
+
     public bool Is(HostRef subscriber) => _subscriber?.Subscriber == subscriber;
 
     public void Attach(StartSubscription subscriber)
@@ -177,12 +188,13 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
 
     private void Offer(Delivery delivery)
     {
-        (delivery.IsOut, delivery.Offers) = (true, delivery.Offers + 1);
+        var pause = delivery.Failure?.PauseLeftAt(context.Now) ?? TimeSpan.Zero;
+        (delivery.IsOut, delivery.Offers, delivery.DueAt) = (true, delivery.Offers + 1, context.Now + pause);
         Tell(new MessageDelivered(delivery.Number, delivery.Message, delivery.IsMarked)
         {
             At = delivery.At,
             Failures = delivery.Failure?.Attempts ?? 0,
-            Pause = delivery.Failure?.PauseLeftAt(context.Now) ?? TimeSpan.Zero,
+            Pause = pause,
         });
     }
 
@@ -200,6 +212,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         _movedAt = window.FailingCount == 0 ? context.Now : _movedAt;
         window.SetFailure(
             delivery, new Failure(stamp.Id, attempts, outcome.Cause, context.Now, outcome.Pause, outcome.Kind == OutcomeKind.Parked));
+        delivery.DueAt = context.Now + outcome.Pause;
         FailureCount++;
         var (kind, news) =
             window.IsFullOfParked ? ("full", "is parked, and the subscription stops until parked messages are retried or skipped")

@@ -13,6 +13,9 @@ internal sealed record StartSubscription(SubscriptionKey Key, HostRef Subscriber
 {
     /// <inheritdoc cref="DeliveryWindow.Size"/>
     public required int Window { get; init; }
+
+    /// <summary>The time that the subscriber allows itself for a message, if it has said so.</summary>
+    public TimeSpan? Timeout { get; init; }
 }
 
 /// <summary>Ends subscriptions in order, and then answers the caller.</summary>

@@ -1,0 +1,58 @@
+using HyperToken.Overlay.Handlers;
+using HyperToken.Simulation.Services;
+
+namespace HyperToken.Overlay.Tests.Handlers;
+
+/// <summary>Subscribers that keep a message without a word.</summary>
+public sealed class StuckHandlerTests : HandlerTest
+{
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public void A_handler_should_be_stuck_from_two_time_outs_on_until_it_returns(bool isGroup, bool hasTimeout)
+    {
+        var node = Member();
+        var rules = new HandlerRules { Timeout = hasTimeout ? Service.Log.ConfirmTimeout : null };
+        Handle(node, isGroup, new SimulatedHandler { Rules = rules }, work: 200);
+        PublishObjects(node, 1);
+
+        Assert.Equal([false, true, false], [IsStuckAfter(50, node), IsStuckAfter(50, node), IsStuckAfter(110, node)]);
+    }
+
+    [Fact]
+    public void A_message_that_is_never_confirmed_should_be_found_although_later_ones_are()
+    {
+        var node = Member();
+        Handle(node, isGroup: false, FailingAt(HandlerEnd.Forgets, 1) with { Rules = new HandlerRules { MaxUnconfirmed = 64 } }, work: 10);
+        PublishObjects(node, 20);
+
+        Assert.True(IsStuckAfter(70, node));
+    }
+
+    [Fact]
+    public void Messages_that_wait_for_a_slow_handler_should_not_be_stuck()
+    {
+        var node = Member();
+        Handle(node, isGroup: false, new SimulatedHandler { Rules = new HandlerRules() }, work: 20);
+        PublishObjects(node, 20);
+
+        Assert.False(IsStuckAfter(300, node));
+    }
+
+    [Fact]
+    public void A_message_should_not_be_stuck_in_the_pause_after_a_failure()
+    {
+        var node = Member();
+        Handle(node, isGroup: false, FailingAt(HandlerEnd.Throws, 1) with { Rules = new HandlerRules { Backoff = TimeSpan.FromHours(1) } });
+        PublishObjects(node, 1);
+
+        Assert.False(IsStuckAfter(300, node));
+    }
+
+    private bool IsStuckAfter(int seconds, ServiceNode node)
+    {
+        Run(seconds);
+        return Assert.Single(ReportOf(node).Subscriptions).IsStuck;
+    }
+}
