@@ -47,7 +47,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
         _book = book;
         var dials = new Dials(_settings.Link.MaxDials, _settings.Link.MaxWaitingDials, new RandomSource(blueprint.RandomSeed).Fork());
         _connector = new Connector(blueprint.Diallers, dials, Self, HyperTokenExtension.For(Context.System).Limits);
-        _dialled = new DialledLinks(dials, id => OpenLinkTo(id) is not null, _log);
+        _dialled = new DialledLinks(dials, id => OpenLinkTo(id) is not null);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -102,6 +102,9 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
                 break;
             case Revoke revoke:
                 _streams.FirstOrDefault(stream => stream.Uses(revoke.Channel))?.Close(LinkCloseReason.Excess);
+                break;
+            case Introduce { Address: var address } when _dialled.IsPaused(address, _clock.Now):
+                Sender.Tell(new Status.Failure(new DialException($"{address} has closed the last links at once, so the next has to wait.")));
                 break;
             case Introduce introduce:
                 _ = _connector.ConnectAsync(introduce.Address, Sender);

@@ -21,11 +21,7 @@ public sealed class SameKeyTests
         await using var back = await NetworkPeer.StartAsync(Config, keys);
 
         await Patience.UntilAsync(
-            async () =>
-            {
-                await back.Peer.IntroduceAsync(survivor.Address);
-                return await AddressOfLinkAsync(survivor) == back.Address;
-            },
+            async () => await TryDialAsync(back, survivor) is null && await AddressOfLinkAsync(survivor) == back.Address,
             "the survivor has a link to the new address");
     }
 
@@ -36,17 +32,17 @@ public sealed class SameKeyTests
         var keys = KeyPair.Generate();
         await using var first = await NetworkPeer.StartAsync(Config, keys);
         await using var twin = await NetworkPeer.StartAsync(Config, keys);
-        var (othersLog, twinsLog) = (RecordedLog.Start(other.Peer.Extension.System), RecordedLog.Start(twin.Peer.Extension.System));
+        var log = RecordedLog.Start(other.Peer.Extension.System);
         await first.JoinAsync(other);
 
-        var backsOff = twinsLog.SaysAsync("close at once, so it is not dialled for a while");
-        while (!backsOff.IsCompleted)
-            await twin.Peer.IntroduceAsync(other.Address);
-
-        await backsOff;
-        await othersLog.SaysAsync("which is still there");
+        await Patience.UntilAsync(
+            async () => (await TryDialAsync(twin, other))?.Message.Contains("has closed the last links at once") == true, "it backs off");
+        await log.SaysAsync("which is still there");
         Assert.Equal(first.Address, await AddressOfLinkAsync(other));
     }
+
+    private static Task<Exception?> TryDialAsync(NetworkPeer from, NetworkPeer to) =>
+        Record.ExceptionAsync(() => from.Peer.IntroduceAsync(to.Address));
 
     private static async Task<string?> AddressOfLinkAsync(NetworkPeer peer) =>
         (await peer.Peer.InspectAsync()).Links.SingleOrDefault()?.Address;

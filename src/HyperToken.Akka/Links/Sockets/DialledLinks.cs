@@ -1,4 +1,3 @@
-using Akka.Event;
 using HyperToken.Overlay;
 using HyperToken.Overlay.Identity;
 
@@ -7,8 +6,7 @@ namespace HyperToken.Links.Sockets;
 /// <summary>Tells <see cref="Dials"/> how the links have ended that this peer has dialled: a dial can succeed and be in vain.</summary>
 /// <param name="dials">Decides when an address is dialled again.</param>
 /// <param name="isLinked">Whether some link to a peer is open.</param>
-/// <param name="log">The transport's log.</param>
-internal sealed class DialledLinks(Dials dials, Func<PeerId, bool> isLinked, ILoggingAdapter log)
+internal sealed class DialledLinks(Dials dials, Func<PeerId, bool> isLinked)
 {
     private static readonly TimeSpan Brief = TimeSpan.FromSeconds(2);
 
@@ -20,7 +18,7 @@ internal sealed class DialledLinks(Dials dials, Func<PeerId, bool> isLinked, ILo
         _latest[dialled.Id] = (link, dialled.Address, now);
     }
 
-    /// <summary>Judges the latest link to a peer if it has closed. A new dial may come before the link has ended, so both call it.</summary>
+    /// <summary>Judges the latest link to a peer if it has closed. Call it before a dial too: closing takes a while to end.</summary>
     public void Review(in PeerId peer, Instant now)
     {
         if (!_latest.TryGetValue(peer, out var latest) || latest.Link.IsOpen)
@@ -29,7 +27,16 @@ internal sealed class DialledLinks(Dials dials, Func<PeerId, bool> isLinked, ILo
         _latest.Remove(peer);
         if (latest.Link.IsClosedByChoice || now - latest.At >= Brief || isLinked(peer))
             dials.OnUsefulLink(latest.Address);
-        else if (dials.OnBriefLink(latest.Address, now))
-            log.Debug("Links to {Address} close at once, so it is not dialled for a while", latest.Address);
+        else
+            dials.OnBriefLink(latest.Address, now);
+    }
+
+    /// <summary>Whether an address has to be left alone, for a caller that does not know the peer there.</summary>
+    public bool IsPaused(string address, Instant now)
+    {
+        foreach (var (peer, _) in _latest.Where(each => each.Value.Address == address).ToArray())
+            Review(peer, now);
+
+        return dials.IsPausedAfterBriefLinks(address, now);
     }
 }

@@ -67,7 +67,7 @@ internal sealed class Dials
             return Verdict.Wait;
         }
 
-        if (!_backoff.MayDial(contact.Address, now) || !_briefBackoff.MayDial(contact.Address, now) || IsFull)
+        if (!_backoff.MayDial(contact.Address, now) || IsPausedAfterBriefLinks(contact.Address, now) || IsFull)
             return Verdict.Refuse;
 
         _dials.Add(contact.Id, [frame]);
@@ -98,21 +98,21 @@ internal sealed class Dials
     }
 
     /// <summary>Notes a link that has closed at once. A single one is routine: both sides have dialled, or the other restarts.</summary>
-    /// <returns>Whether the address is left alone for a while now.</returns>
-    public bool OnBriefLink(string address, Instant now)
+    public void OnBriefLink(string address, Instant now)
     {
         if (_lastWasBrief.Contains(address))
         {
             _briefBackoff.Failed(address, now);
-            return true;
+            return;
         }
 
         if (_lastWasBrief.Count >= MaxAddresses)
             _lastWasBrief.Clear();
 
         _lastWasBrief.Add(address);
-        return false;
     }
+
+    public bool IsPausedAfterBriefLinks(string address, Instant now) => !_briefBackoff.MayDial(address, now);
 
     /// <summary>Notes a link that has served its purpose, and forgets the brief ones before it.</summary>
     public void OnUsefulLink(string address)
