@@ -156,10 +156,10 @@ public sealed partial class BroadcastRouter : IPeerFeature
         PublishChunks(turn);
     }
 
-    /// <summary>Archives older messages, unless others hold on to them: a running log, or a leaf that waits for its supernode.</summary>
+    /// <summary>Archives older messages, unless this is a leaf that holds on to them while it waits for its supernode.</summary>
     internal void Archive()
     {
-        if (_memory.Fresh is null && _uplink.Count == 0)
+        if (_uplink.Count == 0)
             _memory.Archive();
     }
 

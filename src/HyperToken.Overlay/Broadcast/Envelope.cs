@@ -134,6 +134,9 @@ public sealed class Envelope
     internal Envelope In(ReadOnlyMemory<byte> place, bool isArchived) =>
         new(place, body: null) { _names = Names, Length = Length, IsArchived = isArchived };
 
+    /// <summary>Returns the envelope without its cached content. At the origin, that holds a second copy of the payload.</summary>
+    internal Envelope WithoutContent() => _body is null || AwaitsSignature ? this : In(Bytes, IsArchived);
+
     /// <summary>Adds the signature of this peer, before another thread gets the message.</summary>
     internal void Sign(MessageProof proof)
     {

@@ -86,6 +86,9 @@ public sealed class HeldMessage
         _envelope = _envelope.In(place, isArchived: true);
     }
 
+    /// <summary>Keeps only the encoded bytes, where they are.</summary>
+    internal void DropContent() => _envelope = _envelope.WithoutContent();
+
     /// <summary>Takes the bytes out of the archive, if they are there.</summary>
     internal Envelope Restore() =>
         _envelope.IsArchived ? _envelope = _envelope.In(_envelope.Bytes.ToArray(), isArchived: false) : _envelope;

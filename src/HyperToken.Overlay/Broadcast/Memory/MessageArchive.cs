@@ -42,14 +42,17 @@ internal sealed class MessageArchive(MessageRing window)
     }
 
     /// <summary>Archives the messages that are no longer young.</summary>
-    public void Advance()
+    /// <param name="areShared">Whether a log holds on to their bytes, so that moving them would double them.</param>
+    public void Advance(bool areShared)
     {
         while (_youngBytes > YoungBytes && _firstYoung < window.Gone + window.Count)
         {
             var message = window[(int)(_firstYoung++ - window.Gone)];
             _youngBytes -= message.Length;
-            if (message.Length <= MaxEnvelopeBytes)
+            if (!areShared && message.Length <= MaxEnvelopeBytes)
                 message.MoveTo(Reserve(message.Envelope.Bytes.Length));
+            else
+                message.DropContent();
         }
     }
 

@@ -284,8 +284,8 @@ public sealed class MessageMemory
     /// </summary>
     internal void UseArchive() => _archive ??= _window.Gone + _window.Count == 0 ? new MessageArchive(_window) : null;
 
-    /// <inheritdoc cref="MessageArchive.Advance"/>
-    internal void Archive() => _archive?.Advance();
+    /// <inheritdoc cref="MessageArchive.Advance" path="/summary"/>
+    internal void Archive() => _archive?.Advance(areShared: Fresh is not null);
 
     /// <summary>Removes messages that have reached their maximum age.</summary>
     internal void Expire(Instant now)

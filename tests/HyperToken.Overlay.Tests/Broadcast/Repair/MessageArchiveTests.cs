@@ -56,6 +56,19 @@ public sealed class MessageArchiveTests
         AssertIsMessage(1, feed.Take().Envelopes[0].Entry.Envelopes().Single());
     }
 
+    [Theory]
+    [InlineData(true, 20_000)]
+    [InlineData(false, 100_000)]
+    public void An_own_message_that_stays_outside_the_archive_should_not_be_kept_twice(bool hasLog, int bytes)
+    {
+        _memory.Fresh = hasLog ? [] : null;
+        var own = Keep(_memory, Envelope.Seal(EnvelopeOf(1, bytes).OpenAll()[0]), Instant.Zero);
+        for (var number = 2; number * bytes < 4 << 20; number++)
+            Keep(_memory, number, bytes, Instant.Zero);
+
+        Assert.True(own.Envelope.OpenAll()[0].Payload.Span.Overlaps(own.Envelope.Bytes.Span));
+    }
+
     [Fact]
     public void A_full_memory_should_need_no_new_blocks()
     {
