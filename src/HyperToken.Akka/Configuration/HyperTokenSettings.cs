@@ -85,9 +85,13 @@ public sealed record HyperTokenSettings
         ConfigurationFactory.FromResource<HyperTokenSettings>("HyperToken.reference.conf");
 
     /// <summary>Reads settings; what the configuration leaves out has its default.</summary>
+    /// <remarks>In a process with less than 768 MiB of heap, the defaults of large budgets are lower.</remarks>
     /// <param name="config">A configuration with or without a section <c>hypertoken</c>.</param>
     /// <exception cref="HyperTokenConfigurationException">A value is not allowed, or there is no such setting.</exception>
-    public static HyperTokenSettings Create(Config config)
+    public static HyperTokenSettings Create(Config config) => Create(config, MemoryBudgets.Available);
+
+    /// <summary>Reads settings for a process whose heap may grow to so many bytes.</summary>
+    internal static HyperTokenSettings Create(Config config, long memory)
     {
         ArgumentNullException.ThrowIfNull(config);
         UnknownSettings.Refuse(config, DefaultConfig, Root, OthersSections);
@@ -95,6 +99,7 @@ public sealed record HyperTokenSettings
         var broadcast = ReadBroadcast(reader.Section("broadcast"));
         var maxFrameBytes = reader.Size("max-frame", Math.Max(64 << 10, Math.Min(broadcast.MaxPayloadBytes, broadcast.MaxWholeBytes) + FrameOverhead), 64 << 20);
         var (preset, supernode) = SupernodeSection.Read(reader.Section("supernode"));
+        var peer = ReadPeer(reader, broadcast with { MaxFramePayloadBytes = maxFrameBytes - OldFrameOverhead });
         return new HyperTokenSettings
         {
             MaxLinks = reader.Int("max-links", 8, 10_000),
@@ -109,7 +114,20 @@ public sealed record HyperTokenSettings
             SelectiveTopics = ReadSelective(reader.Section("topics")),
             DistributedPubSub = reader.Section("topics").Choice("distributed-pub-sub", Enum.GetValues<PubSubUse>()),
             SupernodePreset = preset,
-            Peer = ReadPeer(reader, broadcast with { MaxFramePayloadBytes = maxFrameBytes - OldFrameOverhead }) with { Supernode = supernode },
+            Peer = Fit(peer, new MemoryBudgets(config, DefaultConfig, memory)) with { Supernode = supernode },
+        };
+    }
+
+    /// <summary>Repair keeps room for the longest message with its headers, or a chunk that is lost could not be sent again.</summary>
+    private static PeerSettings Fit(PeerSettings peer, MemoryBudgets budgets)
+    {
+        var (repair, longest) = (peer.Broadcast.Repair, peer.Broadcast.MaxPayloadBytes);
+        var kept = budgets.Fit($"{Root}.broadcast.repair.max-bytes", (int)repair.MaxBytes, least: longest + (longest / 8));
+        return peer with
+        {
+            Memory = budgets.Share,
+            Broadcast = peer.Broadcast with { Repair = repair with { MaxBytes = kept } },
+            Claims = peer.Claims with { MaxBytes = budgets.Fit($"{Root}.claims.max-bytes", (int)peer.Claims.MaxBytes) },
         };
     }
 

@@ -20,7 +20,7 @@ internal sealed class PeerLog
         var (memory, now) = (blueprint.Memory.Messages, blueprint.Clock.Now);
         var feed = new LogFeed(memory, now, log.Offset);
         feed.Restore(log.TakeOwnRecent(), now);
-        Gateway = new LogGateway(blueprint.Self.Id, feed, log.HasFile ? memory : null, output);
+        Gateway = new LogGateway(blueprint.Self.Id, feed, log.HasFile ? memory : null, output) { Memory = blueprint.Settings.Peer.Memory };
     }
 
     public LogGateway Gateway { get; }

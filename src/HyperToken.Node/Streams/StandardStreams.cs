@@ -1,4 +1,5 @@
 using System.Text;
+using HyperToken.Configuration;
 using HyperToken.Node.Logs;
 
 namespace HyperToken.Node.Streams;
@@ -44,7 +45,7 @@ internal static class StandardStreams
     /// <param name="notice">Turns a sentence about lost lines into a line of the output.</param>
     public static TextWriter QueueOutput(Func<string, string> notice)
     {
-        _outputQueue = new LineQueue(Output, MaxOutputBytes, notice)
+        _outputQueue = new LineQueue(Output, MemoryBudgets.OfProcess.Of(MaxOutputBytes), notice)
         {
             OnGap = reason => Console.Error.WriteLine($"hypertoken: standard output loses lines: {reason}."),
         };

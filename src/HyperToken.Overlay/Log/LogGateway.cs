@@ -15,7 +15,7 @@ namespace HyperToken.Overlay.Log;
 /// <param name="output">Takes the signals for the log.</param>
 internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? unsent, INodeOutput output)
 {
-    private const long MaxBytes = 64 << 20;
+    private const int UsualMaxBytes = 64 << 20;
 
     /// <summary>The memory that a signal takes beside its content.</summary>
     private const int Overhead = 512;
@@ -23,19 +23,22 @@ internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? unsen
     /// <summary>The most own messages whose callers wait for disks.</summary>
     public const int MaxPublishers = 4096;
 
+    private readonly int _maxBytes = UsualMaxBytes;
     private List<DiskWait> _waits = [];
     private long _bytes;
     private int _publishers;
     private Instant _packLeftAt;
     private bool _isNew = true;
 
+    public MemoryShare Memory { init => _maxBytes = value.Of(UsualMaxBytes); }
+
     /// <summary>The entries and frames of other peers that found no room. Replay fetches the entries later.</summary>
     public long Dropped { get; private set; }
 
     /// <summary>Whether the peer may publish another message. This ends before anything has to be dropped.</summary>
-    public bool MayPublish => _publishers < MaxPublishers && _bytes < MaxBytes / 2;
+    public bool MayPublish => _publishers < MaxPublishers && _bytes < _maxBytes / 2;
 
-    private bool IsFull => _bytes > MaxBytes;
+    private bool IsFull => _bytes > _maxBytes;
 
     public void OnFrame(PeerId from, LogFrame frame, int bytes)
     {

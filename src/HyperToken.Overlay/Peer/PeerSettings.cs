@@ -74,6 +74,9 @@ public sealed record PeerSettings
     /// <summary>Whether this peer is a member of a <see cref="Overlay.Broadcast.Signatures.ClosedCluster"/>.</summary>
     internal bool IsInClosedCluster { get; init; }
 
+    /// <summary>Lowers the large budgets that have no setting.</summary>
+    internal MemoryShare Memory { get; init; }
+
     /// <summary>Whether publishers wait until their pack is in a file, so that it must not linger.</summary>
     internal bool HasLogFile { get; init; }
 

@@ -11,12 +11,13 @@ namespace HyperToken.Overlay.Topics;
 public sealed class TopicInbox
 {
     private const int MaxHeldBack = 100_000;
-    private const long MaxHeldBytes = 64 << 20;
+    private const int UsualMaxHeldBytes = 64 << 20;
     private const int MaxPublishers = 10_000;
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(1);
     private readonly RelayCounters _counters = new();
     private readonly OriginOrder<TopicMessage?> _order;
     private readonly Action<TopicMessage?> _open;
+    private readonly int _maxHeldBytes = UsualMaxHeldBytes;
     private Action<TopicMessage> _deliver = static _ => { };
     private long _heldBytes;
 
@@ -37,6 +38,8 @@ public sealed class TopicInbox
         // A closure would be allocated for every message.
         _open = Open;
     }
+
+    internal MemoryShare Memory { init => _maxHeldBytes = value.Of(UsualMaxHeldBytes); }
 
     /// <summary>The time from which it hears every broadcast, so all those of a publisher that has started later.</summary>
     internal Instant StartedAt { get; init; } = Instant.Never;
@@ -73,7 +76,7 @@ public sealed class TopicInbox
         _heldBytes += message?.Content.Length ?? 0;
         _order.Add(broadcast.Origin, broadcast.Incarnation, broadcast.Sequence, message, now, _open);
         _heldBytes -= _order.TooEarly > tooEarly ? message?.Content.Length ?? 0 : 0;
-        while (_heldBytes > MaxHeldBytes && _order.Held > 0)
+        while (_heldBytes > _maxHeldBytes && _order.Held > 0)
             _order.GiveUpOldest(_open);
     }
 

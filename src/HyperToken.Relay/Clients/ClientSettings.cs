@@ -71,7 +71,10 @@ public sealed record ClientSettings
     /// <summary>Reads the settings from a configuration. Settings that it leaves out have their defaults.</summary>
     /// <param name="config">A configuration with or without a section <c>hypertoken.relay</c>.</param>
     /// <exception cref="HyperTokenConfigurationException">A value is not allowed, or a setting does not exist.</exception>
-    public static ClientSettings Create(Config config)
+    public static ClientSettings Create(Config config) => Create(config, MemoryBudgets.Available);
+
+    /// <summary>Reads the settings for a process whose heap may grow to so many bytes.</summary>
+    internal static ClientSettings Create(Config config, long memory)
     {
         ArgumentNullException.ThrowIfNull(config);
         UnknownSettings.Refuse(config, DefaultConfig, Root);
@@ -79,7 +82,7 @@ public sealed record ClientSettings
         var tokens = reader.Secrets("client-token", AdminSettings.MinTokenLength);
         return new ClientSettings
         {
-            Relay = ReadRelay(reader),
+            Relay = ReadRelay(reader, new MemoryBudgets(config, DefaultConfig, memory)),
             MaxClients = reader.Int("max-clients", 1, 1_000_000),
             MaxClientsPerAddress = reader.Int("max-clients-per-address", 1, 1_000_000),
             AllowedOrigins = reader.List("allowed-origins", "the origins of web pages, such as https://app.example", WebOrigin.Parse),
@@ -125,24 +128,25 @@ public sealed record ClientSettings
         };
     }
 
-    private static RoomSettings ReadRooms(SettingsReader reader) => new()
+    private static RoomSettings ReadRooms(SettingsReader reader, MemoryBudgets budgets) => new()
     {
         MaxMembers = reader.Int("max-members", 1, 10_000_000),
         MaxProfileBytes = reader.Size("max-profiles", 0, 1 << 30),
-        MaxBytes = reader.Size("memory", 0, 1 << 30),
+        MaxBytes = budgets.Fit($"{Root}.room.memory", reader.Size("memory", 0, 1 << 30)),
         HistoryBytes = reader.Size("history", 0, 1 << 30),
-        MaxHistoryBytes = reader.Size("all-history", 0, 1 << 30),
+        MaxHistoryBytes = budgets.Fit($"{Root}.room.all-history", reader.Size("all-history", 0, 1 << 30)),
+        Memory = budgets.Share,
         MaxKeepState = reader.Duration("max-keep-state", TimeSpan.Zero, TimeSpan.FromDays(3650)),
     };
 
-    private static RelaySettings ReadRelay(SettingsReader reader)
+    private static RelaySettings ReadRelay(SettingsReader reader, MemoryBudgets budgets)
     {
         var heartbeat = reader.Duration("heartbeat-interval", TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(10));
         return new RelaySettings
         {
             Codec = reader.Choice("codec", MessageFormat.Json, MessageFormat.Binary),
             HasRooms = reader.Flag("rooms"),
-            Rooms = ReadRooms(reader.Section("room")),
+            Rooms = ReadRooms(reader.Section("room"), budgets),
             MaxPresence = reader.Int("max-presence", 0, 1_000_000),
             HeartbeatInterval = heartbeat,
             SilenceLimit = reader.Duration("silence-limit", heartbeat + TimeSpan.FromMilliseconds(1), TimeSpan.FromHours(1)),

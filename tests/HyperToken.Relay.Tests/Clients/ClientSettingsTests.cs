@@ -17,6 +17,16 @@ public sealed class ClientSettingsTests
             Assert.Equivalent(property.GetValue(defaults), property.GetValue(read), strict: true);
     }
 
+    [Theory]
+    [InlineData("", 64, 16)]
+    [InlineData("memory = 256 MiB, all-history = 64 MiB", 256, 64)]
+    public void Budgets_of_rooms_should_follow_the_memory_unless_they_are_set(string set, int memoryMiB, int historyMiB)
+    {
+        var rooms = ClientSettings.Create(ConfigurationFactory.ParseString($"hypertoken.relay.room {{ {set} }}"), 192 << 20).Relay.Rooms;
+
+        Assert.Equal((memoryMiB << 20, historyMiB << 20), (rooms.MaxBytes, rooms.MaxHistoryBytes));
+    }
+
     [Fact]
     public void Settings_of_the_user_should_override_them()
     {

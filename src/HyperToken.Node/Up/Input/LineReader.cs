@@ -1,5 +1,6 @@
 using System.Text;
 using System.Threading.Channels;
+using HyperToken.Configuration;
 using HyperToken.Links;
 using HyperToken.Seeds;
 using HyperToken.UserInput;
@@ -15,7 +16,7 @@ internal sealed class LineReader : ILineSource
     private const int ReadAhead = 64;
     private const int ReadAheadBytes = 16 << 20;
     private readonly Channel<(string? Line, string? Problem)> _lines = Channel.CreateUnbounded<(string?, string?)>();
-    private readonly ReadCredit _ahead = new(ReadAhead, ReadAheadBytes);
+    private readonly ReadCredit _ahead = new(ReadAhead, MemoryBudgets.OfProcess.Of(ReadAheadBytes));
     private readonly int _maxBytes;
 
     /// <param name="source">The file or pipe.</param>

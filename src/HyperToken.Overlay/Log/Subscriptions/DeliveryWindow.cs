@@ -11,9 +11,9 @@ internal sealed class DeliveryWindow(LogContext context)
     public const int MaxOpen = 2048;
 
     public const int MaxParked = 1000;
-    private const int MaxBytes = 16 << 20;
-    private const int MaxParkedBytes = 64 << 20;
 
+    private readonly int _maxBytes = context.Peer.Memory.Of(16 << 20);
+    private readonly int _maxParkedBytes = context.Peer.Memory.Of(64 << 20);
     private readonly LinkedList<Delivery> _open = [];
     private readonly LinkedList<Delivery> _parked = [];
     private readonly Dictionary<long, LinkedListNode<Delivery>> _byNumber = [];
@@ -25,11 +25,11 @@ internal sealed class DeliveryWindow(LogContext context)
     public int Size { get; set; }
 
     /// <summary>A limit that the user has set counts from the oldest open message on, so 1 gives a strict order.</summary>
-    public bool HasRoom => _bytes.Open < MaxBytes && !IsFullOfParked && (context.Settings.MaxUnconfirmed is { } limit
+    public bool HasRoom => _bytes.Open < _maxBytes && !IsFullOfParked && (context.Settings.MaxUnconfirmed is { } limit
         ? Added - Removed < limit
         : _open.Count - FailingCount < Size && _open.Count < MaxOpen);
 
-    public bool IsFullOfParked => _parked.Count >= MaxParked || _bytes.Parked >= MaxParkedBytes;
+    public bool IsFullOfParked => _parked.Count >= MaxParked || _bytes.Parked >= _maxParkedBytes;
 
     /// <summary>In the order in which they were opened.</summary>
     public IReadOnlyCollection<Delivery> Open => _open;

@@ -9,7 +9,7 @@ namespace HyperToken.Overlay.Log;
 internal sealed class KeptCursors(LogContext context, LogFile? file)
 {
     public const int MaxCursors = 10_000;
-    private const long MaxBytes = 16 << 20;
+    private const int MaxBytes = 16 << 20;
 
     private readonly Dictionary<CursorName, KeptCopy> _copies = [];
     private long _bytes;
@@ -128,7 +128,7 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
 
         var copy = _copies[cursor.Name] = new KeptCopy(cursor, cursor.CalculateSize(), from, context.Now);
         _bytes += copy.Bytes - (old?.Bytes ?? 0);
-        while (_copies.Count > MaxCursors || _bytes > MaxBytes)
+        while (_copies.Count > MaxCursors || _bytes > context.Peer.Memory.Of(MaxBytes))
         {
             var (name, oldest) = _copies.MinBy(each => each.Value.At);
             _copies.Remove(name);

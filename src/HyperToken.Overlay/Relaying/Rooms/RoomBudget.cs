@@ -6,6 +6,8 @@ namespace HyperToken.Overlay.Relaying;
 /// </summary>
 internal sealed class RoomBudget(RoomSettings settings)
 {
+    private const int MaxHeldBytes = 32 << 20;
+
     /// <summary>The bytes of all <c>me</c> and all state.</summary>
     public long Bytes { get; private set; }
 
@@ -22,6 +24,8 @@ internal sealed class RoomBudget(RoomSettings settings)
 
     /// <summary>Returns the factor by which a limit is raised for what other relays have accepted.</summary>
     public static long SlackOf(bool isOwn) => isOwn ? 1 : 2;
+
+    public bool MayHold(long bytes) => HeldBytes + bytes <= settings.Memory.Of(MaxHeldBytes);
 
     public bool HasRoomFor(long bytes, bool isLasting, bool isOwn)
     {

@@ -7,7 +7,6 @@ namespace HyperToken.Overlay.Relaying;
 internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget budget, RelayCounters counters)
 {
     private const int MaxHeld = 4096;
-    private const int MaxHeldBytes = 32 << 20;
     private const int MaxStreams = 2048;
 
     /// <summary>A room remembers so many authors that have left, and more if it is large. It knows all whose posts it keeps.</summary>
@@ -48,7 +47,7 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
     /// <param name="now">The current time.</param>
     public void Add(RoomPost post, bool mayWait, Instant now)
     {
-        if (mayWait && IsEarly(post) && _held.Count < MaxHeld && budget.HeldBytes + post.Cost <= MaxHeldBytes)
+        if (mayWait && IsEarly(post) && _held.Count < MaxHeld && budget.MayHold(post.Cost))
         {
             _held.Add((post, now + settings.SilenceLimit));
             budget.HeldBytes += post.Cost;

@@ -26,4 +26,7 @@ public sealed record RoomSettings
 
     /// <summary>The longest time for which a page may have the state kept after the last member has left.</summary>
     public TimeSpan MaxKeepState { get; init; } = TimeSpan.FromDays(1);
+
+    /// <summary>Lowers the large budgets that have no setting.</summary>
+    internal MemoryShare Memory { get; init; }
 }

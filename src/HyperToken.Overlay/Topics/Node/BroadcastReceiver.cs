@@ -28,6 +28,7 @@ internal sealed class BroadcastReceiver
         _inbox = new TopicInbox(OrderTimeout, newUntil: context.Peer.Broadcast.CatchUp ? Instant.Zero : context.Now + NewFor)
         {
             StartedAt = context.Now,
+            Memory = context.Peer.Memory,
         };
         _deliverInOrder = message => Deliver(message, isAtOnce: false);
     }
