@@ -104,7 +104,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
                 _streams.FirstOrDefault(stream => stream.Uses(revoke.Channel))?.Close(LinkCloseReason.Excess);
                 break;
             case Introduce { Address: var address } when _dialled.IsPaused(address, _clock.Now):
-                Sender.Tell(new Status.Failure(new DialException($"{address} has closed the last links at once, so the next has to wait.")));
+                Sender.Tell(new Status.Failure(new DialException($"{address} has closed the last links at once, so dialling pauses.")));
                 break;
             case Introduce introduce:
                 _ = _connector.ConnectAsync(introduce.Address, Sender);

@@ -14,7 +14,8 @@ namespace HyperToken.Node.MessageLog;
 /// <param name="since">The value of <c>--since</c>, or null.</param>
 internal sealed class PrintedSubscription(string name, string? since)
 {
-    private const string NotRead = "Nobody reads its standard output. Let the program at the other end read; the subscription then goes on.";
+    private const string NotRead =
+        "Nobody reads its standard output. Let the program at the other end read; the subscription then goes on.";
 
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
 

@@ -32,5 +32,6 @@ public sealed class MemoryBudgetsTests
     [Fact]
     public void A_container_of_one_gibibyte_should_have_the_settings_of_any_larger_machine() =>
         Assert.Equal(
-            HyperTokenSettings.Create(ConfigurationFactory.Empty, 1L << 40), HyperTokenSettings.Create(ConfigurationFactory.Empty, 768 << 20));
+            HyperTokenSettings.Create(ConfigurationFactory.Empty, 1L << 40),
+            HyperTokenSettings.Create(ConfigurationFactory.Empty, 768 << 20));
 }

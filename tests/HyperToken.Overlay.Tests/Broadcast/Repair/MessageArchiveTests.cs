@@ -62,11 +62,12 @@ public sealed class MessageArchiveTests
     public void An_own_message_that_stays_outside_the_archive_should_not_be_kept_twice(bool hasLog, int bytes)
     {
         _memory.Fresh = hasLog ? [] : null;
-        var own = Keep(_memory, Envelope.Seal(EnvelopeOf(1, bytes).OpenAll()[0]), Instant.Zero);
+        var published = Envelope.Seal(EnvelopeOf(1, bytes).OpenAll()[0]);
+        var own = Keep(_memory, published, Instant.Zero);
         for (var number = 2; number * bytes < 4 << 20; number++)
             Keep(_memory, number, bytes, Instant.Zero);
 
-        Assert.True(own.Envelope.OpenAll()[0].Payload.Span.Overlaps(own.Envelope.Bytes.Span));
+        Assert.True(own.Envelope.OpenAll()[0].Payload.Span.Overlaps(published.Bytes.Span));
     }
 
     [Fact]
