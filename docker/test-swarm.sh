@@ -13,7 +13,8 @@ source docker/testbed/swarm.sh
 start_speaker() {
     local n=$1
     mkfifo "$work/say$n"
-    on "$n" run -i --rm --name "speaker$n" --hostname "speaker$n" --network hypertoken_overlay -e "HYPERTOKEN_ADVERTISE=ws://speaker$n:3000/overlay" \
+    on "$n" run -i --rm --name "speaker$n" --hostname "speaker$n" --network hypertoken_overlay \
+        -e "HYPERTOKEN_ADVERTISE=ws://speaker$n:3000/overlay" \
         -v "$PWD/docker/secrets/network-secret:/secret:ro" "$HYPERTOKEN_IMAGE" peer --join dns://tasks.relay:3000 --secret-file /secret \
         < "$work/say$n" > "$work/heard$n" 2> "$work/errors$n" &
     exec {fifo}> "$work/say$n"

@@ -47,7 +47,12 @@ send_orders() {
     done
 }
 
-has_members() { in_a_node hypertoken inspect 127.0.0.1:9100 cluster --json | grep -o '"status":"[A-Za-z]*"' | sort | uniq -c | xargs | grep -ix "$1 status:up"; }
+# has_members COUNT: whether the cluster has so many members, and all are up.
+has_members() {
+    in_a_node hypertoken inspect 127.0.0.1:9100 cluster --json | grep -o '"status":"[A-Za-z]*"' | sort | uniq -c | xargs > "$work/members"
+    cat "$work/members"
+    grep -qix "$1 status:up" "$work/members"
+}
 
 # Whether a page gets an order that the warehouse has packed. curl prints the frames of the WebSocket as they come.
 page_hears_the_warehouse() {

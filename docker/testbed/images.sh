@@ -19,8 +19,10 @@ make_images() {
     publish src/samples/Shop /shop
     cp -r "$dotnet"/{host,shared} "$root/usr/share/dotnet"
     cp "$(command -v sleep)" "$root/sleep"
-    { ldd "$root"/{sleep,app/hypertoken} "$dotnet"/shared/*/*/*.so 2> /dev/null || true; ldconfig -p | grep -E 'lib(ssl|crypto)\.so\.3 '; } \
-        | grep -oE ' /(usr/)?lib[^ ]+\.so[^ ]*|/lib64/ld[^ ]+' | sort -u | xargs -I {} cp -L --parents {} "$root"
+    {
+        ldd "$root"/{sleep,app/hypertoken} "$dotnet"/shared/*/*/*.so 2> /dev/null || true
+        ldconfig -p | grep -E 'lib(ssl|crypto)\.so\.3 '
+    } | grep -oE ' /(usr/)?lib[^ ]+\.so[^ ]*|/lib64/ld[^ ]+' | sort -u | xargs -I {} cp -L --parents {} "$root"
     chown 1654 "$root/data"
     tar -C "$root" -cf "$work/images/layer.tar" .
     layer=$(sha256sum < "$work/images/layer.tar" | cut -c 1-64)

@@ -123,8 +123,10 @@ stop_pods() {
         ip netns pids "$net$n" | xargs -r kill -9
         groups=$(cgroup_roots | sed "s|\$|/$net$n|")
         find $groups -name cgroup.procs -exec cat {} + | sort -u | xargs -r kill -9
-        timeout 10 bash -c 'until find "$@" -depth -type d -exec rmdir {} +; do sleep 0.2; set -- $(ls -d "$@"); [ $# -gt 0 ] || break; done' \
-            - $groups
+        for _ in $(seq 50); do
+            [ -n "$(ls -d $groups)" ] || break
+            find $groups -depth -type d -exec rmdir {} + || sleep 0.2
+        done
     done
 }
 

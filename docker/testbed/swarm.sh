@@ -28,7 +28,8 @@ stop_engines() {
 start_swarm() {
     local n token
     if ! command -v dockerd > /dev/null; then
-        RUNLEVEL=1 apt-get install -y --no-install-recommends docker.io iptables > "$work/logs/apt" 2>&1 || fail "docker.io cannot be installed"
+        RUNLEVEL=1 apt-get install -y --no-install-recommends docker.io iptables > "$work/logs/apt" 2>&1 \
+            || fail "docker.io cannot be installed"
     fi
 
     cleanups+=(stop_engines)

@@ -13,7 +13,7 @@ internal sealed class LogQuery(HyperTokenPeer peer) : IInspectionQuery
     public string Does => "how far its named subscriptions are behind, and the state of its log file";
 
     public async Task<object> AnswerAsync(string argument, CancellationToken stop) => argument.Length == 0
-        ? LogView.Of(await peer.InspectAsync().ConfigureAwait(false), peer.Log.Settings)
+        ? LogView.Of(await peer.InspectAsync().ConfigureAwait(false), peer.Log.Settings, peer.WhyStuck?.Invoke())
         : throw new InspectionException($"'{Name}' takes nothing more, and '{argument}' was given.");
 }
 
@@ -30,7 +30,7 @@ internal sealed record LogView(
 
     public long? KeepBytes { get; init; }
 
-    public static LogView Of(PeerReport report, LogSettings settings)
+    public static LogView Of(PeerReport report, LogSettings settings, string? whyStuck)
     {
         var (log, nodeName) = (report.Log, settings.NodeName);
         return new LogView(
@@ -38,7 +38,7 @@ internal sealed record LogView(
             [.. log.Subscriptions.Select(SubscriptionView.Of)], log.Counters)
         {
             Unattended = [.. log.Unattended.Select(UnattendedView.Of)],
-            Troubles = SubscriptionTroubles.Of(log),
+            Troubles = SubscriptionTroubles.Of(log, whyStuck),
             KeepForMs = settings.Path is null ? null : Words.Milliseconds(settings.KeepFor),
             KeepBytes = settings.Path is null ? null : settings.KeepBytes,
         };
@@ -55,6 +55,8 @@ internal sealed record SubscriptionView(string Name, string? Topic, string State
     public int Parked { get; init; }
 
     public bool IsStalled { get; init; }
+
+    public bool IsStuck { get; init; }
 
     /// <summary>This and the next two describe the <see cref="SubscriptionReport.OldestFailure"/>, if there is one.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -74,6 +76,7 @@ internal sealed record SubscriptionView(string Name, string? Topic, string State
         Failing = report.Failing,
         Parked = report.Parked,
         IsStalled = report.IsStalled,
+        IsStuck = report.IsStuck,
         OldestFailed = report.OldestFailure is { } failure ? ObjectStamp.Format(failure.Id) : null,
         Attempts = report.OldestFailure?.Attempts,
         Cause = report.OldestFailure?.Cause,

@@ -5,7 +5,7 @@ using HyperToken.Simulation.Checking;
 
 namespace HyperToken.MultiNode.Deployments;
 
-/// <summary>Tells the simulator's checker what the containers of the Shop sample have printed: its bills, and each node's journal.</summary>
+/// <summary>Tells the simulator's checker what the Shop sample's containers have printed: bills, and each node's journal.</summary>
 internal sealed partial class ShopJudge
 {
     public const string Flag = "--judge-shop";
@@ -120,7 +120,8 @@ internal sealed partial class ShopJudge
 
         return process;
 
-        static Instant TimeOf(IEnumerable<LogLine> lines, string text) => lines.FirstOrDefault(line => line.Text == text)?.At ?? Instant.Never;
+        static Instant TimeOf(IEnumerable<LogLine> lines, string text) =>
+            lines.FirstOrDefault(line => line.Text == text)?.At ?? Instant.Never;
     }
 
     private void AddOrders(Instant until)
@@ -146,7 +147,8 @@ internal sealed partial class ShopJudge
             OnJoined(process, line.At);
         else if (line.Text.StartsWith(nameof(SubscriptionGap), StringComparison.Ordinal))
             History.Violate(NoGap, line.At, $"{process} reports {line.Text}");
-        else if (Delivery().Match(line.Text) is { Success: true } delivery && _orders.TryGetValue(delivery.Groups["id"].Value, out var order))
+        else if (Delivery().Match(line.Text) is { Success: true } delivery
+            && _orders.TryGetValue(delivery.Groups["id"].Value, out var order))
             OnDelivery(process, order, isBill: delivery.Groups["verb"].Value == "bills", delivery.Groups["mark"].Success, line.At);
     }
 

@@ -30,7 +30,8 @@ internal sealed record LogLine(Instant At, string Text)
         if (line.StartsWith('{'))
         {
             using var json = JsonDocument.Parse(line);
-            return new(TimeOf(json.RootElement.GetProperty("time").GetString()!), json.RootElement.GetProperty("log").GetString()!.TrimEnd());
+            var entry = json.RootElement;
+            return new(TimeOf(entry.GetProperty("time").GetString()!), entry.GetProperty("log").GetString()!.TrimEnd());
         }
 
         return line.Split(' ', 4) is [var time, "stdout" or "stderr", _, var text]

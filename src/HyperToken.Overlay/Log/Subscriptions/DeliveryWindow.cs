@@ -11,9 +11,9 @@ internal sealed class DeliveryWindow(LogContext context)
     public const int MaxOpen = 2048;
 
     public const int MaxParked = 1000;
-    private const int MaxBytes = 16 << 20;
-    private const int MaxParkedBytes = 64 << 20;
 
+    private readonly int _maxBytes = context.Peer.Memory.Of(16 << 20);
+    private readonly int _maxParkedBytes = context.Peer.Memory.Of(64 << 20);
     private readonly LinkedList<Delivery> _open = [];
     private readonly LinkedList<Delivery> _parked = [];
     private readonly Dictionary<long, LinkedListNode<Delivery>> _byNumber = [];
@@ -25,11 +25,11 @@ internal sealed class DeliveryWindow(LogContext context)
     public int Size { get; set; }
 
     /// <summary>A limit that the user has set counts from the oldest open message on, so 1 gives a strict order.</summary>
-    public bool HasRoom => _bytes.Open < MaxBytes && !IsFullOfParked && (context.Settings.MaxUnconfirmed is { } limit
+    public bool HasRoom => _bytes.Open < _maxBytes && !IsFullOfParked && (context.Settings.MaxUnconfirmed is { } limit
         ? Added - Removed < limit
         : _open.Count - FailingCount < Size && _open.Count < MaxOpen);
 
-    public bool IsFullOfParked => _parked.Count >= MaxParked || _bytes.Parked >= MaxParkedBytes;
+    public bool IsFullOfParked => _parked.Count >= MaxParked || _bytes.Parked >= _maxParkedBytes;
 
     /// <summary>In the order in which they were opened.</summary>
     public IReadOnlyCollection<Delivery> Open => _open;
@@ -46,6 +46,9 @@ internal sealed class DeliveryWindow(LogContext context)
 
     /// <summary>The number of those before the oldest open one.</summary>
     public long Removed => _open.First?.Value.Index ?? Added;
+
+    /// <summary>The time since which the oldest open message is the oldest. Before that, it may only have waited for its turn.</summary>
+    public Instant OldestSince { get; private set; }
 
     public void Add(Delivery delivery) => Link(_byNumber[delivery.Number] = new LinkedListNode<Delivery>(delivery));
 
@@ -78,11 +81,13 @@ internal sealed class DeliveryWindow(LogContext context)
     {
         (node.Value.IsParked ? _parked : _open).AddLast(node);
         node.Value.Index = node.Value.IsParked ? 0 : Added++;
+        OldestSince = node == _open.First ? context.Now : OldestSince;
         Count(node.Value, 1);
     }
 
     private void Unlink(LinkedListNode<Delivery> node)
     {
+        OldestSince = node == _open.First ? context.Now : OldestSince;
         node.List!.Remove(node);
         Count(node.Value, -1);
     }
@@ -123,6 +128,9 @@ internal sealed class Delivery(long number, EnvelopeBody message, Instant at, Tr
     public bool IsOut { get; set; }
 
     public int Offers { get; set; }
+
+    /// <summary>The time from which its subscriber could begin the latest attempt.</summary>
+    public Instant DueAt { get; set; }
 
     /// <summary>Only its window changes it.</summary>
     public Failure? Failure { get; set; }

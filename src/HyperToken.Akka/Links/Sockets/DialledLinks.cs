@@ -1,0 +1,42 @@
+using HyperToken.Overlay;
+using HyperToken.Overlay.Identity;
+
+namespace HyperToken.Links.Sockets;
+
+/// <summary>Tells <see cref="Dials"/> how the links have ended that this peer has dialled: a dial can succeed and be in vain.</summary>
+/// <param name="dials">Decides when an address is dialled again.</param>
+/// <param name="isLinked">Whether some link to a peer is open.</param>
+internal sealed class DialledLinks(Dials dials, Func<PeerId, bool> isLinked)
+{
+    private static readonly TimeSpan Brief = TimeSpan.FromSeconds(2);
+
+    private readonly Dictionary<PeerId, (StreamLink Link, string Address, Instant At)> _latest = [];
+
+    public void Add(StreamLink link, Contact dialled, Instant now)
+    {
+        Review(dialled.Id, now);
+        _latest[dialled.Id] = (link, dialled.Address, now);
+    }
+
+    /// <summary>Judges the latest link to a peer if it has closed. Call it before a dial too: closing takes a while to end.</summary>
+    public void Review(in PeerId peer, Instant now)
+    {
+        if (!_latest.TryGetValue(peer, out var latest) || latest.Link.IsOpen)
+            return;
+
+        _latest.Remove(peer);
+        if (latest.Link.IsClosedByChoice || now - latest.At >= Brief || isLinked(peer))
+            dials.OnUsefulLink(latest.Address);
+        else
+            dials.OnBriefLink(latest.Address, now);
+    }
+
+    /// <summary>Whether an address has to be left alone, for a caller that does not know the peer there.</summary>
+    public bool IsPaused(string address, Instant now)
+    {
+        foreach (var (peer, _) in _latest.Where(each => each.Value.Address == address).ToArray())
+            Review(peer, now);
+
+        return dials.IsPausedAfterBriefLinks(address, now);
+    }
+}
