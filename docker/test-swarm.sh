@@ -16,7 +16,7 @@ start_speaker() {
     on "$n" run -i --rm --name "speaker$n" --hostname "speaker$n" --network hypertoken_overlay \
         -e "HYPERTOKEN_ADVERTISE=ws://speaker$n:3000/overlay" \
         -v "$PWD/docker/secrets/network-secret:/secret:ro" "$HYPERTOKEN_IMAGE" peer --join dns://tasks.relay:3000 --secret-file /secret \
-        < "$work/say$n" > "$work/heard$n" 2> "$work/errors$n" &
+        < "$work/say$n" > "$work/logs/heard$n" 2> "$work/logs/errors$n" &
     exec {fifo}> "$work/say$n"
     say_to[n]=$fifo
 }
@@ -35,14 +35,14 @@ all_heard() {
     local n m
     for n in "${machines[@]}"; do
         for m in "${machines[@]}"; do
-            [ "$n" = "$m" ] || [ "$(grep -c ": line .* of machine$m$" "$work/heard$n")" -eq "$lines" ] || return 1
+            [ "$n" = "$m" ] || [ "$(grep -c ": line .* of machine$m$" "$work/logs/heard$n")" -eq "$lines" ] || return 1
         done
     done
 }
 check() {
     until_ok 60 "$1: somebody lacks lines" all_heard
     for n in "${machines[@]}"; do
-        [ -z "$(grep ": line " "$work/heard$n" | sort | uniq -d)" ] || fail "$1: machine$n has heard lines twice"
+        [ -z "$(grep ": line " "$work/logs/heard$n" | sort | uniq -d)" ] || fail "$1: machine$n has heard lines twice"
     done
     say "$1: all three machines have heard all $((lines * 2)) lines of the others, each once"
 }

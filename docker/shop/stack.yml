@@ -1,4 +1,4 @@
-# The shop as an Akka cluster on Docker Swarm. README.md says how to deploy it, and why each line is there.
+# The shop as an Akka cluster on Docker Swarm. README.md says how to deploy it.
 version: "3.9"
 
 x-container: &container

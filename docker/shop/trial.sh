@@ -10,7 +10,8 @@
 #   cut_off_a_machine SECONDS
 #   apply_secrets         rolls out the files in $secrets, and waits for the end
 secrets=$work/secrets
-mkdir "$secrets"
+mkdir "$secrets" "$work/logs/containers"
+: > "$work/logs/orders"
 openssl rand -hex 32 > "$secrets/network-secret"
 openssl rand -hex 32 > "$secrets/admin-token"
 
@@ -27,7 +28,6 @@ build_judge() {
 # Platforms delete the log of a container together with it. A second name for the file keeps it.
 keep_logs() {
     local file
-    mkdir -p "$work/logs/containers"
     while sleep 1; do
         for file in $(container_logs); do
             ln "$file" "$work/logs/containers/$(stat -c %i "$file" 2> /dev/null)" 2> /dev/null || true
@@ -47,12 +47,26 @@ send_orders() {
     done
 }
 
-# has_members COUNT: whether the cluster has so many members, and all are up.
+# has_members COUNT: whether the cluster has so many members, and all are up and reachable.
 has_members() {
-    in_a_node hypertoken inspect 127.0.0.1:9100 cluster --json | grep -o '"status":"[A-Za-z]*"' | sort | uniq -c | xargs > "$work/members"
-    cat "$work/members"
-    grep -qix "$1 status:up" "$work/members"
+    in_a_node hypertoken inspect 127.0.0.1:9100 cluster --json | tr -d ' ' | tee "$work/members"
+    grep -q '"unreachable":0' "$work/members" &&
+        [ "$(grep -o '"status":"[a-z]*"' "$work/members" | sort | uniq -c | xargs)" = "$1 status:up" ]
 }
+
+count_joins() { cat "$work/logs/containers"/* | grep -c 'has joined the cluster'; }
+has_more_joins() { [ "$(count_joins)" -gt "$1" ]; }
+
+# with_restart FAULT…: causes a fault that ends a node's process, and waits until another process has joined.
+with_restart() {
+    local before
+    before=$(count_joins)
+    "$@"
+    until_ok 300 "$1: a new process that joins" has_more_joins "$before"
+}
+
+# take_orders NODES LINE: whether so many nodes have accepted an order after a line of the list.
+take_orders() { [ "$(tail -n "+$(($2 + 1))" "$work/logs/orders" | grep -o '"takenBy":"[^"]*"' | sort -u | wc -l)" -eq "$1" ]; }
 
 # Whether a page gets an order that the warehouse has packed. curl prints the frames of the WebSocket as they come.
 page_hears_the_warehouse() {
@@ -70,6 +84,7 @@ judge() {
 # check STEP [NODES]: waits until the cluster is whole, and until every order that was accepted by then is billed and recorded.
 check() {
     until_ok 300 "$1: a cluster of ${2:-3} nodes" has_members "${2:-3}"
+    until_ok 120 "$1: each node takes orders" take_orders "${2:-3}" "$(wc -l < "$work/logs/orders")"
     until_ok 120 "$1: a page hears the warehouse" page_hears_the_warehouse
     until_ok 120 "$1: the judge is content" judge "$(now)"
     say "$1: $(cat "$work/attempt")"
@@ -104,16 +119,16 @@ run_trial() {
     scale 3
     check "scale down"
 
-    kill_a_node
+    with_restart kill_a_node
     check "kill a node"
 
-    drain_a_machine
+    with_restart drain_a_machine
     check "drain a machine, and lose its volume"
 
     cut_off_a_machine 10
     check "cut a machine off for 10 s"
 
-    cut_off_a_machine 60
+    with_restart cut_off_a_machine 60
     check "cut a machine off until its node is downed"
 
     change_secret

@@ -1,8 +1,11 @@
 # Makes a Kubernetes cluster of the machines. Its control plane and DNS run at the switch. Sourced by bash, after machines.sh.
 require etcd kube-apiserver kube-controller-manager kube-scheduler kube-proxy kubelet kubectl coredns containerd iptables openssl
 require /usr/lib/cni/bridge
+cgroup_roots() { awk '$3 ~ /^cgroup/ && $2 ~ "^/sys/fs/cgroup" { print $2 }' /proc/mounts; }
+[ -n "$(cgroup_roots)" ] || fail "no control groups are mounted at /sys/fs/cgroup"
+
 control=10.77.0.254
-export KUBECONFIG=$work/kubeconfig
+export KUBECONFIG=$work/kubeconfig KUBECACHEDIR=$work/kubectl
 
 kube() { outside kubectl "$@"; }
 
@@ -26,6 +29,7 @@ start_control_plane() {
         --service-account-issuer https://kubernetes.default --service-cluster-ip-range 10.96.0.0/24
     until_ok 120 "the API server" kube get --raw /readyz
     run_at_switch kube-controller-manager --kubeconfig "$KUBECONFIG" --leader-elect=false --secure-port 0 \
+        --flex-volume-plugin-dir "$work/plugins" \
         --service-account-private-key-file "$work/accounts.key" --root-ca-file "$work/certs/apiserver.crt"
     run_at_switch kube-scheduler --kubeconfig "$KUBECONFIG" --leader-elect=false --secure-port 0
 
@@ -74,6 +78,7 @@ END
 apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
 containerRuntimeEndpoint: unix:///run/containerd/containerd.sock
+volumePluginDir: $work/$n/plugins
 cgroupDriver: cgroupfs
 cgroupRoot: /$net$n
 failCgroupV1: false
@@ -113,8 +118,6 @@ run_node() {
     until ctr -n k8s.io images import "$images"; do sleep 1; done
     exec kubelet --config "$work/$n/kubelet.yaml" --kubeconfig "$KUBECONFIG" --node-ip "10.77.0.$n"
 }
-
-cgroup_roots() { awk '$3 ~ /^cgroup/ && $2 ~ "^/sys/fs/cgroup" { print $2 }' /proc/mounts; }
 
 # Pods have network namespaces of their own, so their processes are found by their control groups.
 stop_pods() {

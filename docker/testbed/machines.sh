@@ -54,9 +54,11 @@ start_machines() {
 clean() {
     local status=$? cleanup n
     set +e
+    trap '' INT TERM HUP
+    say "clean up"
     exec 3>&2 2> /dev/null
     for cleanup in "${cleanups[@]}"; do "$cleanup"; done
-    kill $(jobs -p)
+    kill -9 $(jobs -p)
     for n in "${machines[@]}" ""; do
         ip netns pids "$net$n" | xargs -r kill -9
         ip netns del "$net$n"

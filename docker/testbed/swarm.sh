@@ -17,11 +17,11 @@ start_engine() {
 stop_engines() {
     local n engines=()
     for n in "${machines[@]}"; do
-        on "$n" ps -q | xargs -r docker -H "unix://$work/$n/docker.sock" kill > /dev/null
+        on "$n" ps -q | xargs -r timeout 30 docker -H "unix://$work/$n/docker.sock" kill > /dev/null
         engines+=("$(cat "$work/$n/pid")")
     done
     kill "${engines[@]}"
-    wait "${engines[@]}"
+    for n in "${engines[@]}"; do timeout 60 tail --pid "$n" -f /dev/null; done
 }
 
 # start_swarm IMAGES: starts an engine on each machine, and loads an archive of images into it.

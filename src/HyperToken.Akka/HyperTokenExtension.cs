@@ -45,7 +45,7 @@ public sealed class HyperTokenExtension : IExtension
         if (Settings.HasOldSettings)
             Logging.GetLogger(system, typeof(HyperTokenExtension)).Warning("The setting hypertoken.broadcast.tree.offer-first-silence has no effect any more, and can be removed");
         if (Settings.Peer.Memory != default)
-            Logging.GetLogger(system, typeof(HyperTokenExtension)).Warning("{Message}", MemoryBudgets.Describe(Settings));
+            Logging.GetLogger(system, typeof(HyperTokenExtension)).Info("{Message}", MemoryBudgets.Describe(Settings));
 
         // Akka.NET starts its scheduler on the thread pool when somebody sets the first timer, and blocks the caller until it runs. Hundreds of
         // peers that start at once would occupy every thread the scheduler could start on, so a single timer starts it here.

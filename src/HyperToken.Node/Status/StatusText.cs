@@ -108,7 +108,7 @@ internal static class StatusText
             "'hypertoken inspect log' there shows all");
         var doubts = nodes.SelectMany(node => node.Subscriptions.Where(each => each.MayHaveLostCursor), (node, subscription) =>
             $"{Printable.Of(subscription.Name)} on {Printable.Of(node.Name)} began without an earlier cursor, as is normal at a " +
-            "first start. Only if it has run before has it missed messages");
+            "first start. If it has run before, it may have missed messages");
         var failures = nodes.SelectMany(node => node.Subscriptions.Where(each => each.OldestFailed is not null), (node, each) =>
             Printable.Of($"oldest failed message of {each.Name} on {node.Name}: {each.OldestFailed}, " +
                 $"{Figure.Count(each.Attempts ?? 0, "attempt")}: {each.Cause}"));

@@ -81,7 +81,7 @@ internal sealed class RoomFolder(string path, RoomList rooms, RoomCopies stored,
     private static RoomWrites Read(ReadOnlySpan<byte> bytes)
     {
         if (!bytes.StartsWith(Magic))
-            throw new InvalidDataException("It was changed like a text, is no file of a room, or is one of a later version.");
+            throw new InvalidDataException("Its line ends were converted, or it is no room's file, or one of a later version.");
 
         var rest = bytes[Magic.Length..];
         return rest.Length >= SHA256.HashSizeInBytes && rest.StartsWith(SHA256.HashData(rest[SHA256.HashSizeInBytes..]))

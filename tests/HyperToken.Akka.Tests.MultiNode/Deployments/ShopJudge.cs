@@ -13,6 +13,8 @@ internal sealed partial class ShopJudge
     /// <summary>The script's faults are short, and the files keep a day. So a gap is wrong, too.</summary>
     public const string NoGap = "no order is given up";
 
+    public const string AllLogs = "the judge has the log of every process";
+
     private const string Topic = "orders";
 
     /// <summary>The cluster downs a node that is cut off for so long, and its process does not recover.</summary>
@@ -133,7 +135,12 @@ internal sealed partial class ShopJudge
             // A process prints its first line a moment after it has begun to take requests.
             var publisher = History.Processes.Find(process => process.Node == order.TakenBy && at <= process.EndedAt);
             if (publisher is null)
+            {
+                if (at < until)
+                    History.Violate(AllLogs, at, $"{order.TakenBy} has accepted order {order.Id}");
+
                 continue;
+            }
 
             var message = new MessageHistory(publisher, (ulong)index + 1, Topic, at) { IsAccepted = at < until };
             History.Messages.Add(_orders[order.Id] = message);

@@ -25,7 +25,7 @@ public sealed class RoomFolderTests : TestKit
     }
 
     [Theory]
-    [InlineData("\n", "\r\n", "changed like a text")]
+    [InlineData("\n", "\r\n", "line ends were converted")]
     [InlineData("room 1", "room 2", "a later version")]
     [InlineData("PLAN", "PLAM", "damaged")]
     [InlineData("2222", "222", "damaged")]

@@ -27,6 +27,7 @@ public sealed class CsvFileTests : IDisposable
     [InlineData("0,80,1200\n80,0,120\n1200,120,0")]
     [InlineData("0;80,0;1200;\n;0;120;\n;;0;")]
     [InlineData(",80.0,1200.0\n80.0,,120.0\n1200.0,120.0,")]
+    [InlineData("N/A,80,1200\n80,N/A,120\n1200,120,N/A")]
     [InlineData("a,b,c\n0,80,1200\n80,0,120\n1200,120,0")]
     [InlineData(",0,1,2\n0,0,80,1200\n1,80,0,120\n2,1200,120,0")]
     [InlineData("0,1,2,3\n1,0,80,1200\n2,80,0,120\n3,1200,120,0")]

@@ -31,7 +31,7 @@ internal sealed partial class CellNumbers
             else if (separator != ',')
                 _warnings.Add(file.Warning(FormattableString.Invariant($"{found}, which is read as {Parse(number)}; {remedy}")));
             else if (mark == ',')
-                throw file.Wrong($"{found}, which may be a decimal comma or part the thousands; write it without a comma");
+                throw file.Wrong($"{found}, which may be a decimal comma or a thousands separator; write it without a comma");
         }
     }
 

@@ -34,7 +34,9 @@ internal static class MatrixLayout
         if (!isLikeDiagonal || Counts(names, from: 0) || Counts(names, from: 1))
             return (names, corner is not null);
 
-        var mayBeIds = corner is null && names.All(name => name.All(char.IsAsciiDigit)) && names.Distinct().Count() == names.Length;
+        // A corner above names is left empty. Nobody writes N/A there.
+        var mayBeIds = corner is null && !first[0].Any(char.IsLetter)
+            && names.All(name => name.All(char.IsAsciiDigit)) && names.Distinct().Count() == names.Length;
         return mayBeIds ? (names, true) : (null, false);
     }
 
