@@ -44,8 +44,7 @@ public sealed class HyperTokenExtension : IExtension
         Settings = HyperTokenSettings.Create(system.Settings.Config);
         if (Settings.HasOldSettings)
             Logging.GetLogger(system, typeof(HyperTokenExtension)).Warning("The setting hypertoken.broadcast.tree.offer-first-silence has no effect any more, and can be removed");
-        if (Settings.Peer.Memory != default)
-            Logging.GetLogger(system, typeof(HyperTokenExtension)).Info("{Message}", MemoryBudgets.Describe(Settings));
+        MemoryBudgets.Announce(Settings, system.Settings.Config, Logging.GetLogger(system, typeof(HyperTokenExtension)));
 
         // Akka.NET starts its scheduler on the thread pool when somebody sets the first timer, and blocks the caller until it runs. Hundreds of
         // peers that start at once would occupy every thread the scheduler could start on, so a single timer starts it here.

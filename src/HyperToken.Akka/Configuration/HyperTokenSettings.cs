@@ -127,7 +127,7 @@ public sealed record HyperTokenSettings
     private static PeerSettings Fit(PeerSettings peer, MemoryBudgets budgets)
     {
         var (repair, longest) = (peer.Broadcast.Repair, peer.Broadcast.MaxPayloadBytes);
-        var kept = budgets.Fit($"{Root}.broadcast.repair.max-bytes", (int)repair.MaxBytes, least: longest + (longest / 8));
+        var kept = budgets.Fit(MemoryBudgets.Repair, (int)repair.MaxBytes, least: longest + (longest / 8));
         return peer with
         {
             Memory = budgets.Share,
