@@ -73,8 +73,8 @@ internal sealed class Room
 
     public static TimeSpan TimeOf(ulong milliseconds) => TimeSpan.FromMilliseconds((long)Math.Min(milliseconds, MaxKeepMilliseconds));
 
-    /// <summary>.NET's infinite time is negative, and would keep nothing.</summary>
-    public static TimeSpan Finite(TimeSpan time) => time == Timeout.InfiniteTimeSpan ? TimeOf(MaxKeepMilliseconds) : time;
+    /// <summary>.NET's infinite time is -1 ms, and would keep nothing.</summary>
+    public static TimeSpan Finite(TimeSpan time) => time == TimeSpan.FromMilliseconds(-1) ? TimeOf(MaxKeepMilliseconds) : time;
 
     /// <summary>Has the state outlive the last member for at least so long.</summary>
     /// <returns>False if there is no memory for that.</returns>
