@@ -98,6 +98,33 @@ test('a page finds a relay that has come after it, although another address stay
     await second.stop();
 });
 
+test('a page whose relay refuses gives the next one four seconds, before it dials a third', t => {
+    t.mock.timers.enable(['setTimeout']);
+    t.mock.method(Math, 'random', () => 0.5);
+    const sockets = [];
+    class Silent {
+        constructor(address) { sockets.push(Object.assign(this, { host: new URL(address).host })); }
+
+        send() { }
+
+        close() { }
+    }
+
+    const page = new Page('ws://first.invalid', { WebSocket: Silent });
+    const dialledAfter = milliseconds => {
+        t.mock.timers.tick(milliseconds);
+        return sockets.map(({ host }) => host.split('.')[0]);
+    };
+    const relays = ['ws://third.invalid', 'ws://second.invalid'];
+    sockets[0].onmessage({ data: JSON.stringify({ type: 'welcome', peerId: 'peer-1', relays }) });
+    sockets.pop().onclose({});
+    assert.deepEqual(dialledAfter(1000), ['first']);
+    sockets.pop().onclose({});
+
+    assert.deepEqual([dialledAfter(3999), dialledAfter(1)], [['second'], ['second', 'third']]);
+    page.client.close();
+});
+
 test('a page with HTTPS does not try the addresses without', async t => {
     const tried = [];
     class Refusing {

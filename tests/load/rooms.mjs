@@ -27,7 +27,7 @@ Options:
   --members N     members of the room                                             10000 for crowd, else 1000
   --small N       list: members of the smaller room that a newcomer enters        100
   --at-once N     pages that are entering at the same time                        500
-  --workers N     processes with pages                                            2
+  --workers N     processes with pages, besides that of the senders               2
   --senders N     pages that send, spread over the relays                         10 for cpu, else 6
   --rate N        broadcasts a second, of all senders together                    50 for cpu, else 6
   --seconds N     how long they send: in a round, or before and after the kill    5 for cpu, else 3

@@ -37,6 +37,23 @@ public sealed class KeptRoomTests
     }
 
     [Fact]
+    public void A_busy_room_with_3000_members_at_a_relay_costs_each_under_two_messages_a_second()
+    {
+        var pages = Enumerable.Range(0, 3000).Select(_ => new VirtualPage(_network, _x, Wish with { WantsList = false })).ToArray();
+        Run(5);
+        var received = pages[1].Received;
+        for (var i = 0; i < 60; i++)
+        {
+            pages[0].Broadcast();
+            _network.RunFor(TimeSpan.FromMilliseconds(50));
+        }
+
+        Run(1);
+        Assert.Equal(Enumerable.Range(1, 60), pages[1].Heard[pages[0].Id]);
+        Assert.Equal(6, pages[1].Received - received);
+    }
+
+    [Fact]
     public void A_page_that_goes_straight_into_a_room_hears_of_nobody_elsewhere()
     {
         var original = _x.Connect();

@@ -1,3 +1,4 @@
+using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Relaying;
 using HyperToken.Overlay.Tests.Support;
 
@@ -107,5 +108,21 @@ public sealed class SessionTests
         var (first, _) = (network.Start(0), network.Start(1));
         network.RunFor(TimeSpan.FromSeconds(2));
         Assert.EndsWith(",\"relays\":[\"wss://relay.example\"]}", first.Connect().Take()[0], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Welcomes_name_the_other_relays_in_changing_order_so_that_clients_spread_over_them()
+    {
+        var network = VirtualNetwork.ForRelays();
+        var relay = network.Start(0);
+        network.Polled.Add(new RelayMachine(network, PeerId.Derive(7, 1), new RelaySettings { Address = "wss://one.example" }));
+        network.Polled.Add(new RelayMachine(network, PeerId.Derive(7, 2), new RelaySettings { Address = "wss://two.example" }));
+        network.RunFor(TimeSpan.FromSeconds(2));
+
+        var lists = Enumerable.Range(0, 200).Select(_ => relay.Connect().Take()[0].Split("\"relays\":")[1]).CountBy(list => list).ToArray();
+        Assert.Equal(
+            ["[\"wss://one.example\",\"wss://two.example\"]}", "[\"wss://two.example\",\"wss://one.example\"]}"],
+            lists.Select(list => list.Key).Order());
+        Assert.All(lists, list => Assert.InRange(list.Value, 80, 120));
     }
 }

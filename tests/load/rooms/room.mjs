@@ -36,7 +36,7 @@ export class Room {
     constructor(settings, kind) {
         this.#settings = settings;
         this.#kind = kind;
-        this.workers = new Workers(settings.workers);
+        this.workers = new Workers(settings.workers + 1);
     }
 
     /** Lets pages in until the room has this size. Returns the seconds for that, and how many were ready without the state. */
@@ -45,8 +45,7 @@ export class Room {
         const newcomers = Array.from({ length: size - this.size }, (_, i) => this.size + i);
         const start = now();
         const { ready, withoutState } = await this.workers.sum('enter', worker => ({
-            // Relays take turns by the index, so this gives each worker pages at all of them.
-            indexes: newcomers.filter(index => Math.floor(index / relayCount) % workers === worker),
+            indexes: newcomers.filter(index => this.#workerOf(index) === worker),
             atOnce: Math.ceil(atOnce / workers),
             state: this.#state,
             patience,
@@ -145,5 +144,14 @@ export class Room {
     async close() {
         Room.#open.delete(this);
         await this.workers.stop();
+    }
+
+    /**
+     * Relays take turns by the index, and each worker gets pages at all of them. The senders have the last worker to themselves:
+     * among thousands of pages that reconnect, they would send many seconds late.
+     */
+    #workerOf(index) {
+        const { senders, workers } = this.#settings;
+        return index < senders ? workers : Math.floor(index / relayCount) % workers;
     }
 }

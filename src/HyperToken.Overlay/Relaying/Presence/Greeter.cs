@@ -36,10 +36,9 @@ internal sealed class Greeter(ClientList own, RemoteClientList remote, RemoteRel
     /// <summary>Welcomes clients that are not on the list yet.</summary>
     public void Welcome(IReadOnlyList<RelayClient> newcomers, Instant now)
     {
-        var addresses = OtherRelays();
         var count = own.Count + remote.Announced.Count;
         foreach (var client in newcomers)
-            client.Send(module.Complete(ServerNotices.Welcome(client.Id, ++count, addresses), client, now), Urgency.Certain);
+            client.Send(module.Complete(ServerNotices.Welcome(client.Id, ++count, OtherRelays()), client, now), Urgency.Certain);
     }
 
     /// <summary>Welcomes a client that has come back, and tells it about all others and its room.</summary>
@@ -67,14 +66,17 @@ internal sealed class Greeter(ClientList own, RemoteClientList remote, RemoteRel
         }
     }
 
-    /// <summary>Some of the addresses at which clients can connect to other relays. If there are many, each client gets others.</summary>
+    /// <summary>
+    /// Some of the addresses at which clients can connect to other relays. Each list begins at random, so that the clients of a relay
+    /// that dies do not all move to the same one.
+    /// </summary>
     private IReadOnlyList<string> OtherRelays()
     {
         var addresses = relays.Addresses.ToArray();
-        if (addresses.Length <= RelaysInWelcome)
+        if (addresses.Length <= 1)
             return addresses;
 
         var first = (int)(secrets() % (ulong)addresses.Length);
-        return [.. addresses.Concat(addresses).Skip(first).Take(RelaysInWelcome)];
+        return [.. addresses.Concat(addresses).Skip(first).Take(Math.Min(addresses.Length, RelaysInWelcome))];
     }
 }

@@ -6,11 +6,14 @@ const MAX_RELAYS = 16;
 const FIRST_PAUSE = 500;
 const MAX_PAUSE = 30_000;
 const HEAD_START = 1000;
+
+/** After a refusal, the next relay may be busy with all clients of the first. Dialling a third as well would double that work. */
+const BUSY_HEAD_START = 4000;
 const ATTEMPT_LIMIT = 20_000;
 
 /**
  * Finds a relay that answers. Each round tries the last one first, because that knows this client; then those that the page has
- * named, and then those that relays have. An address that stays silent holds up the next for a second only.
+ * named, and then those that relays have. An address that stays silent holds up the next for seconds only.
  */
 export class Dialer {
   #client;
@@ -94,10 +97,10 @@ export class Dialer {
     this.#tryNext();
   }
 
-  #tryNext() {
+  #tryNext(headStart = HEAD_START) {
     const relay = this.#untried.shift();
     if (this.#untried.length > 0)
-      this.#after(this.#last ? HEAD_START : PATIENCE, () => this.#tryNext());
+      this.#after(this.#last ? headStart : PATIENCE, () => this.#tryNext());
     else
       this.dialSoon();
 
@@ -138,7 +141,7 @@ export class Dialer {
       return;
 
     if (this.#untried.length > 0)
-      this.#tryNext();
+      this.#tryNext(BUSY_HEAD_START);
     if (reason)
       this.#client.emit("error", new Error(reason));
     else if (++this.#failures === this.#relays.length + 1)
