@@ -19,7 +19,7 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
     /// <summary>The pause between batches, for each member at this relay. A write takes a tenth of it.</summary>
     private static readonly TimeSpan PausePerMember = TimeSpan.FromMicroseconds(200);
 
-    /// <summary>It holds from 5,000 members on. Below, the writes for a room take at most a tenth of a core, however much is said.</summary>
+    /// <summary>It holds from 5,000 members on. Below, a room's writes take at most a tenth of a core, however much is said.</summary>
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(1);
 
     /// <summary>The same for news that are nothing but another number of members.</summary>
