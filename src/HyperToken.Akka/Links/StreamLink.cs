@@ -21,8 +21,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     private readonly IByteChannel _channel;
     private readonly LinkQueue _queue;
     private readonly FrameWriter _writer;
-    private readonly FrameReader _reader;
-    private readonly ReadCredit _credit;
+    private readonly LinkReader _reader;
     private readonly InProcessEndpoint _self;
     private readonly int _maxFrameBytes;
     private readonly PeerId? _proven;
@@ -51,8 +50,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         _proven = proven;
         _queue = new LinkQueue(settings, dropped => self.Observer.ReportLost(dropped));
         _writer = new FrameWriter(channel.Output, settings.BatchBytes);
-        _reader = new FrameReader(channel.Input, maxFrameBytes);
-        _credit = new ReadCredit(settings.InFlightFrames, settings.InFlightBytes);
+        _reader = new LinkReader(this, self, new FrameReader(channel.Input, maxFrameBytes), settings);
         _self = self;
         _maxFrameBytes = maxFrameBytes;
         _remote = dialled;
@@ -110,7 +108,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     public Task Stopped { get; private set; } = Task.CompletedTask;
 
     /// <summary>How many frames of this link wait in the mailbox of its peer.</summary>
-    public int InFlight => _credit.Frames;
+    public int InFlight => _reader.InFlight;
 
     public bool TrySend(in EncodedFrame frame, Instant now)
     {
@@ -177,7 +175,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     public void Consumed(in EncodedFrame frame, Instant now)
     {
         Used(now);
-        _credit.Release(frame.Length);
+        _reader.Consumed(frame);
     }
 
     public LinkReport Report() => new(
@@ -214,7 +212,6 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
             {
                 _isFaulty = true;
                 _reader.Abort();
-                _credit.Abort();
             }
 
             if (_queue.Complete(reason))
@@ -233,7 +230,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     {
         _actor = actor;
         WakeWriter();
-        var reading = ReadAsync();
+        var reading = _reader.ReadAsync(OnHello, HandleKeepAlive);
         Stopped = Task.WhenAll(reading, _writer.Ended);
         return reading;
     }
@@ -288,7 +285,6 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         _queue.Abort();
         _writer.Abort();
         _reader.Abort();
-        _credit.Abort();
         ReportRoom();
     }
 
@@ -323,46 +319,11 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
             ? Pack.Unpack(pack).Select(FrameCodec.Encode)
             : [bytes];
 
-    /// <summary>Reads frames, and hands those that it has to the peer whenever it would have to wait.</summary>
-    private async Task<StreamEnd> ReadAsync()
-    {
-        var frames = new List<EncodedFrame>();
-        try
-        {
-            var first = await _reader.NextAsync().ConfigureAwait(false);
-            if ((first.End ?? OnHello(first.Frame)) is { } refused)
-                return refused;
-
-            while (true)
-            {
-                var reading = _reader.NextAsync();
-                if (!reading.IsCompleted)
-                    HandOver(frames);
-
-                var next = await reading.ConfigureAwait(false);
-                if (next.End is { } end)
-                    return end;
-                if (_keepAlive is not null && HandleKeepAlive(next.Frame))
-                    continue;
-
-                var credit = _credit.AcquireAsync(next.Frame.Length);
-                if (!credit.IsCompleted)
-                    HandOver(frames);
-
-                await credit.ConfigureAwait(false);
-                frames.Add(next.Frame);
-            }
-        }
-        finally
-        {
-            HandOver(frames);
-            _reader.Complete();
-        }
-    }
-
     /// <summary>Returns false for any other frame.</summary>
-    private bool HandleKeepAlive(in EncodedFrame frame)
+    private bool HandleKeepAlive(EncodedFrame frame)
     {
+        if (_keepAlive is null)
+            return false;
         if (!KeepAlive.Is(frame, KeepAlive.Probe))
             return KeepAlive.Is(frame, KeepAlive.Answer);
 
@@ -370,15 +331,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         return true;
     }
 
-    private void HandOver(List<EncodedFrame> frames)
-    {
-        if (frames.Count > 0)
-            _self.Peer.Tell(new PeerActor.FramesArrived(this, [.. frames]), ActorRefs.NoSender);
-
-        frames.Clear();
-    }
-
-    private StreamEnd? OnHello(in EncodedFrame first)
+    private StreamEnd? OnHello(EncodedFrame first)
     {
         var error = FrameCodec.TryDecode(first, _maxFrameBytes, out var frame);
         if (error != FrameError.None)
