@@ -88,15 +88,17 @@ public sealed partial class HyperTokenPeer
         if (_memory.Topics is not { } topics)
             return wait;
 
-        var until = Extension.Clock.Now + wait;
+        var began = Extension.Clock.Now;
         if (topics.Mediator is { } mediator && wait > TimeSpan.Zero)
         {
             Task drained = mediator.Ask(new Topics.TopicsHandle.DrainMediator(), wait, _stopped);
             await drained.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
+        // A broadcast that was accepted while the topics use up the time might not get out any more.
+        _memory.Publications.SetLeaving(true);
         topics.Queue.SetLeaving(true);
-        await AskUnlessStoppedAsync(topics.Actor, new LeaveTopics(until), wait).ConfigureAwait(false);
-        return until - Overlay.Instant.Min(until, Extension.Clock.Now);
+        await AskUnlessStoppedAsync(topics.Actor, new LeaveTopics(began + wait), wait).ConfigureAwait(false);
+        return PeerDeparture.TimeLeft(wait, Extension.Clock.Now - began);
     }
 }

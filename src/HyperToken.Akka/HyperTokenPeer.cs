@@ -172,7 +172,8 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     /// Leaves because the actor system shuts down. A peer that is linked to peers of the same system only has nobody to say goodbye to: all of
     /// them are about to stop, and thousands of goodbyes would only hold up the shutdown.
     /// </summary>
-    internal Task LeaveAtShutdownAsync(LeavePhase phase) => IsLinkedToOtherSystems ? phase.LeaveAsync(this) : Task.CompletedTask;
+    internal Task LeaveAtShutdownAsync(LeavePhase phase) =>
+        IsLinkedToOtherSystems || IsLeafWithoutLinks ? phase.LeaveAsync(this) : Task.CompletedTask;
 
     internal bool HasLinks => Extension.Network.TryFind(Id, out var endpoint) && endpoint.Open.Any();
 
@@ -189,6 +190,9 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     private bool IsLinkedToOtherSystems =>
         Extension.Network.TryFind(Id, out var endpoint) && endpoint.Open.Any(open => open is StreamLink { IsWithinSystem: false });
 
+    /// <summary>Such a leaf may hold messages for the next supernode that it finds.</summary>
+    private bool IsLeafWithoutLinks => Keys is not null && _memory.Self.Mode == ContactMode.Leaf && !HasLinks;
+
     /// <summary>A peer that nobody can dial cannot begin a network, so it would wait for ever.</summary>
     private async Task<JoinCompleted> JoinNobodyAsync()
     {
@@ -203,11 +207,11 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     {
         // First, because subscribers may publish while they handle their last messages.
         await StopSubscriptionsAsync().ConfigureAwait(false);
-        wait = await LeaveTopicsAsync(wait).ConfigureAwait(false);
-        await (Status?.SayGoodbyeAsync() ?? Task.CompletedTask).ConfigureAwait(false);
-        _memory.Publications.SetLeaving(true);
         try
         {
+            wait = await LeaveTopicsAsync(wait).ConfigureAwait(false);
+            await (Status?.SayGoodbyeAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+            _memory.Publications.SetLeaving(true);
             await AskAsync<PeerRequests.Done>(new PeerRequests.Leave(wait), wait + Settings.Link.CloseTimeout).ConfigureAwait(false);
         }
         finally

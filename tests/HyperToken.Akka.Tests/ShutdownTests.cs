@@ -1,4 +1,6 @@
 using Akka.Actor;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Strategy;
 
 namespace HyperToken.Tests;
 
@@ -14,6 +16,17 @@ public sealed class ShutdownTests : LiveTestKit
         await Task.WhenAll(peers.Select((peer, index) => index % 2 == 0 ? peer.KillAsync() : peer.LeaveAsync()));
 
         await AwaitAssertAsync(() => Assert.Empty(Extension.Peers.Owners), Patience);
+    }
+
+    [Fact]
+    public async Task A_leaf_that_is_between_two_supernodes_should_leave_in_order_at_a_shutdown()
+    {
+        var settings = Extension.Settings with { Peer = Extension.Settings.Peer with { Strategy = RoutingStrategy.Supernode } };
+        var leaf = await Extension.StartPeerAsync(new PeerOptions { Keys = KeyPair.Generate(), Settings = settings });
+
+        await Extension.Peers.EndAllAsync().WaitAsync(Patience);
+
+        Assert.True(leaf.WasToldToLeave);
     }
 
     [Fact]

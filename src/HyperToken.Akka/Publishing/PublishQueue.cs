@@ -54,12 +54,14 @@ internal sealed class PublishQueue(PublishSettings settings)
     private int MaxWaiting => (int)Math.Min(int.MaxValue, (long)settings.MaxWaiting + _backlog);
 
     /// <summary>Admits a publication, lets it wait, or fails it.</summary>
-    public void Add(Publication publication)
+    /// <param name="publication">The publication.</param>
+    /// <param name="isOwed">Whether the topics have accepted it before. Then a peer that is leaving still takes it.</param>
+    public void Add(Publication publication, bool isOwed = false)
     {
         IActorRef? peer;
         lock (_lock)
         {
-            if (RefusalOf(publication) is { } refusal)
+            if (RefusalOf(publication, isOwed) is { } refusal)
             {
                 publication.Fail(refusal);
                 return;
@@ -199,9 +201,9 @@ internal sealed class PublishQueue(PublishSettings settings)
         _expiry ??= ExpireAfter(settings.MaxWait);
     }
 
-    private Exception? RefusalOf(Publication publication)
+    private Exception? RefusalOf(Publication publication, bool isOwed)
     {
-        if (_closedBecause is not null || _isLeaving)
+        if (_closedBecause is not null || (_isLeaving && !isOwed))
             return new PeerUnavailableException(_closedBecause ?? "The peer is leaving its network, and takes no more messages.");
 
         return publication.IsPatient || _waiting.Count - MaxWaiting < (_isHeldBack ? 0 : Burst) ? null : Busy();

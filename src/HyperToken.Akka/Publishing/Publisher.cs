@@ -42,7 +42,7 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
     public bool IsAllSent => _queue.Count == 0 && peer.Unsent == 0;
 
     /// <summary>Whether nothing waits, and all receivers have acknowledged.</summary>
-    public bool IsAllAcknowledged => _queue.Count == 0 && peer.OwnUnacknowledged == 0;
+    public bool IsAllAcknowledged => _queue.Count == 0 && peer.IsAllAcknowledged;
 
     /// <summary>The time at which <see cref="Continue"/> has to be called, unless a message comes before.</summary>
     public Instant NextDeadline => _lastNotice is PackStream.Demand ? peer.PackDueAt : Instant.Never;

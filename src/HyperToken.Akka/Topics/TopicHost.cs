@@ -208,7 +208,7 @@ internal sealed class TopicHost : ComponentHost
     private void Broadcast(Publication publication, BroadcastObject broadcast)
     {
         publication.Echo = broadcast.Receipt;
-        _broadcasts.Add(publication);
+        _broadcasts.Add(publication, isOwed: true);
     }
 
     /// <summary>A packet goes straight to its link, without the peer's mailbox on the way.</summary>

@@ -66,6 +66,9 @@ public sealed partial class BroadcastRouter : IPeerFeature
     /// <summary>Tree plan: the number of regions, over all messages, that nobody has acknowledged yet.</summary>
     public int OpenRegions => _tree.OpenRegions + _uplink.Count;
 
+    /// <inheritdoc cref="OwnBroadcasts.TakenOver"/>
+    internal int TakenOver => _tree.Own.TakenOver;
+
     /// <inheritdoc cref="PeerSettings.DelaysAcks"/>
     internal bool DelaysAcks
     {
@@ -155,6 +158,9 @@ public sealed partial class BroadcastRouter : IPeerFeature
         _large.Advance(turn);
         PublishChunks(turn);
     }
+
+    /// <inheritdoc cref="LeafUplink.OnSupernodeLeft"/>
+    internal void OnSupernodeLeft(Contact supernode, Turn turn) => _uplink.OnSupernodeLeft(supernode, turn);
 
     /// <summary>Archives older messages, unless this is a leaf that holds on to them while it waits for its supernode.</summary>
     internal void Archive()

@@ -72,6 +72,9 @@ internal sealed class Forwarder(
             tree.OnChunkOfLeaf(held, from, header, first, turn);
         else
             tree.OnNewPayload(held, body.Origin, from, header, turn);
+
+        if (from.Mode == ContactMode.Leaf)
+            tree.Own.TakeOver(held);
     }
 
     /// <summary>Sends a message by one of the plans without acknowledgements.</summary>

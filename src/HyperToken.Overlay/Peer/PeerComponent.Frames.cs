@@ -77,13 +77,26 @@ public sealed partial class PeerComponent
                 _signatures?.Cluster?.OnSecondHello();
                 break;
             case GoodbyeFrame:
-                turn.Signal(new ContactFailed(from, Refused: true));
+                OnGoodbye(from, turn);
                 break;
             default:
                 return FeatureOf(frame)?.OnFrame(from, frame, turn) == false ? FrameVerdict.Malformed : FrameVerdict.Accepted;
         }
 
         return FrameVerdict.Accepted;
+    }
+
+    /// <summary>The link closes in order after a goodbye, so nothing else would tell a leaf that its supernode is gone.</summary>
+    private void OnGoodbye(Contact from, Turn turn)
+    {
+        turn.Signal(new ContactFailed(from, Refused: true));
+        if (_neighbours.Role is not { IsLeaf: true } role)
+            return;
+
+        // The next broadcast may come before the role has published the change.
+        _neighbours.Role = role.WithoutSupernode(from.Id);
+        turn.Signal(new RoleFrameReceived(from, GoodbyeFrame.Instance));
+        _broadcasts.OnSupernodeLeft(from, turn);
     }
 
     /// <summary>Asks a neighbour and the peers around an id for its record. The verifier keeps the newest that they answer with.</summary>

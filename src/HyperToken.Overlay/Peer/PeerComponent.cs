@@ -138,6 +138,9 @@ public sealed partial class PeerComponent
     /// <inheritdoc cref="BroadcastRouter.OwnUnacknowledged"/>
     public int OwnUnacknowledged => _broadcasts.OwnUnacknowledged + (_signer?.Waiting ?? 0);
 
+    /// <summary>Whether others have this peer's broadcasts, and those that it has taken over from its leaves.</summary>
+    internal bool IsAllAcknowledged => OwnUnacknowledged == 0 && _broadcasts.TakenOver == 0;
+
     /// <inheritdoc cref="BroadcastRouter.IsWindowFull"/>
     public bool IsWindowFull => _broadcasts.IsWindowFull;
 

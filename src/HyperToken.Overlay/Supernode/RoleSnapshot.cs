@@ -36,6 +36,9 @@ public sealed class RoleSnapshot
 
     /// <summary>The supernode that a leaf sends its messages to. Null for supernodes, and for leaves without one.</summary>
     public Contact? Primary => IsLeaf && Supernodes.Count > 0 ? Supernodes[0] : null;
+
+    internal RoleSnapshot WithoutSupernode(PeerId id) =>
+        new(Role, [.. Supernodes.Where(supernode => supernode.Id != id)], [.. PrimaryLeaves], [.. StandbyLeaves]);
 }
 
 /// <summary>A peer's role in a network of supernodes and leaves. The values are on the wire.</summary>

@@ -226,6 +226,9 @@ public sealed partial class SupernodeComponent
             case DetachFrame:
                 _own.HasNews |= _supernode.Leaves.Remove(from.Id);
                 break;
+            case GoodbyeFrame:
+                Lost(from, turn);
+                break;
             case AnnounceFrame announce:
                 _leaf.OnAnnounce(from, announce, turn);
                 break;

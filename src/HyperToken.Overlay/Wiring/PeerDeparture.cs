@@ -11,6 +11,8 @@ internal sealed class PeerDeparture
     /// </summary>
     public static readonly TimeSpan LeastHandOverTime = TimeSpan.FromMilliseconds(500);
 
+    private static readonly TimeSpan LeastAcknowledgementTime = TimeSpan.FromMilliseconds(500);
+
     private Step _step;
 
     private enum Step
@@ -23,6 +25,15 @@ internal sealed class PeerDeparture
 
     /// <summary>The time at which the peer leaves in any case.</summary>
     public Instant NextDeadline { get; private set; } = Instant.Never;
+
+    /// <summary>
+    /// Returns how long to wait for the last acknowledgements. They get some time even if the topics have used up the limit, as they do
+    /// when another node stops at the same moment.
+    /// </summary>
+    /// <param name="limit">The time for the whole departure.</param>
+    /// <param name="used">The time that the topics have taken.</param>
+    public static TimeSpan TimeLeft(TimeSpan limit, TimeSpan used) =>
+        TimeSpan.FromTicks(Math.Max((limit - used).Ticks, Math.Min(limit.Ticks, LeastAcknowledgementTime.Ticks)));
 
     public void Begin(Instant deadline) => (_step, NextDeadline) = (Step.Sending, deadline);
 

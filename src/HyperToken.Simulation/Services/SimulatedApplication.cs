@@ -89,7 +89,7 @@ internal sealed class SimulatedApplication(Service service, NodeLife life) : ITo
         var peer = life.Peer.Peer;
         if (_departure.TryBeginHandOver(hasLog: Parts.Log is not null, isAllSent: peer.Unsent == 0, life.Clock))
             Parts.Signal(new LogRequest(new HandOverLog()));
-        if (!_departure.IsDue(isAllAcknowledged: peer is { OwnUnacknowledged: 0, Unsent: 0 }, life.Clock))
+        if (!_departure.IsDue(peer.IsAllAcknowledged, life.Clock))
             return;
 
         Parts.Log?.Close();
@@ -204,8 +204,8 @@ internal sealed class SimulatedApplication(Service service, NodeLife life) : ITo
 
     private void LeaveTopics()
     {
-        var deadline = life.Clock + LeaveWait;
-        var left = () => _departure.Begin(deadline);
+        var (began, deadline) = (life.Clock, life.Clock + LeaveWait);
+        var left = () => _departure.Begin(life.Clock + PeerDeparture.TimeLeft(LeaveWait, life.Clock - began));
         if (Parts.Topics is null)
             left();
         else

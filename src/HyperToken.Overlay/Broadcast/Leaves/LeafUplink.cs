@@ -126,6 +126,19 @@ internal sealed class LeafUplink
         }
     }
 
+    /// <summary>Hands another supernode the messages that one has not acknowledged before its goodbye.</summary>
+    public void OnSupernodeLeft(Contact supernode, Turn turn)
+    {
+        foreach (var handed in _waiting)
+        {
+            if (handed.To?.Id != supernode.Id || handed.IsHandedIn || handed.Tries == MaxTries)
+                continue;
+
+            Send(handed, turn);
+            NextDeadline = Instant.Min(NextDeadline, handed.DueAt);
+        }
+    }
+
     /// <summary>
     /// Removes and returns the messages that no supernode has acknowledged. The peer is no longer a leaf and publishes them
     /// itself.

@@ -1,8 +1,9 @@
 using HyperToken.Overlay.Broadcast.Chunks;
+using HyperToken.Overlay.Broadcast.Repair;
 
 namespace HyperToken.Overlay.Broadcast.Tree;
 
-/// <summary>Counts the messages of this peer that others have yet to acknowledge.</summary>
+/// <summary>Counts the messages of this peer, and of its leaves, that others have yet to acknowledge.</summary>
 internal sealed class OwnBroadcasts
 {
     private readonly PublishWindow _window;
@@ -22,6 +23,19 @@ internal sealed class OwnBroadcasts
 
     /// <summary>The envelopes that some receiver which still answers has yet to acknowledge, without chunks.</summary>
     public (int Envelopes, int Bytes) Awaited { get; private set; }
+
+    /// <summary>The number of envelopes from leaves with unserved regions.</summary>
+    public int TakenOver { get; private set; }
+
+    /// <summary>Records that this peer has acknowledged a message to a leaf, which will not send it again.</summary>
+    public void TakeOver(HeldMessage held)
+    {
+        if (held.Work is not TreeMessage { Open: > 0, IsTakenOver: false } message)
+            return;
+
+        message.IsTakenOver = true;
+        TakenOver++;
+    }
 
     /// <summary>Records that this peer has published a message. The next one does not wait for chunks of large messages.</summary>
     public void Published(TreeMessage message)
@@ -62,6 +76,8 @@ internal sealed class OwnBroadcasts
     /// <summary>Records that all regions of a message are served.</summary>
     public void OnAllServed(TreeMessage message, Instant now)
     {
+        TakenOver -= message.IsTakenOver ? 1 : 0;
+        message.IsTakenOver = false;
         if (!message.IsOwnUnacknowledged)
             return;
 

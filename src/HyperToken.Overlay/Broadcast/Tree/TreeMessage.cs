@@ -33,6 +33,9 @@ internal sealed class TreeMessage
     /// <summary>Whether this peer published the message, and a region that is not silent has yet to acknowledge it.</summary>
     public bool IsOwnAwaited { get; set; }
 
+    /// <summary>Whether a leaf handed the message to this peer, and some regions are still unserved.</summary>
+    public bool IsTakenOver { get; set; }
+
     /// <summary>The number of regions that are still expected to acknowledge the message.</summary>
     public int Expected
     {

@@ -63,6 +63,20 @@ public sealed class LeafBroadcastTests
     }
 
     [Fact]
+    public void A_leaf_whose_primary_says_goodbye_should_hand_its_messages_to_another_at_once()
+    {
+        BecomeLeaf();
+        var unacknowledged = Publish();
+        _output.Sent.Clear();
+        Receive(Supernodes[0], GoodbyeFrame.Instance);
+        var next = Publish();
+
+        var sent = _output.TakeSent<BroadcastFrame>();
+        Assert.Equal([unacknowledged, next], sent.Select(each => each.Frame.Header.Id));
+        Assert.DoesNotContain(sent, each => each.To.Id == Supernodes[0].Id);
+    }
+
+    [Fact]
     public void Who_says_that_it_is_no_supernode_any_more_should_not_be_taken_for_one()
     {
         BecomeSupernode();
