@@ -1,0 +1,112 @@
+using Microsoft.Extensions.Logging;
+using ZiggyCreatures.Caching.Fusion;
+using ZiggyCreatures.Caching.Fusion.Backplane;
+
+namespace HyperToken.Caching;
+
+/// <summary>Connects one cache to its node.</summary>
+internal sealed class Backplane(CacheNode node, DroppableMemory memory, FusionCacheOptions options, ILogger log) : IFusionCacheBackplane
+{
+    /// <summary>The most invalidations that wait for the second level at once.</summary>
+    private const int MaxApplying = 256;
+
+    private static readonly TimeSpan ApplyLimit = TimeSpan.FromSeconds(5);
+
+    private readonly Dictionary<string, Task> _applying = [];
+    private readonly WarningLimit _warnings = new(node.Clock);
+    private volatile BackplaneSubscriptionOptions? _subscription;
+    private volatile TagTimes? _tags;
+
+    public string? Channel => _subscription?.ChannelName;
+
+    public void Attach(IFusionCache cache) => _tags = new TagTimes(cache, options, Hand, node.Clock, log);
+
+    public void Subscribe(BackplaneSubscriptionOptions subscription)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(subscription.ChannelName);
+        _subscription = subscription;
+        node.Add(this);
+        subscription.ConnectHandler?.Invoke(new BackplaneConnectionInfo(isReconnection: false));
+    }
+
+    public void Unsubscribe()
+    {
+        node.Remove(this);
+        _subscription = null;
+        _tags?.Stop();
+    }
+
+    public void Publish(BackplaneMessage message, FusionCacheEntryOptions options, CancellationToken token = default) =>
+        node.Outbox.Add(Batch.RecordOf(Channel ?? throw new InvalidOperationException("The cache has no backplane any more."), message));
+
+    public ValueTask SubscribeAsync(BackplaneSubscriptionOptions subscription)
+    {
+        Subscribe(subscription);
+        return ValueTask.CompletedTask;
+    }
+
+    public ValueTask UnsubscribeAsync()
+    {
+        Unsubscribe();
+        return ValueTask.CompletedTask;
+    }
+
+    public ValueTask PublishAsync(BackplaneMessage message, FusionCacheEntryOptions options, CancellationToken token = default)
+    {
+        Publish(message, options, token);
+        return ValueTask.CompletedTask;
+    }
+
+    /// <summary>
+    /// Begins to apply an invalidation; call it for one after the other. FusionCache may read the second level for it, so different keys
+    /// go on side by side.
+    /// </summary>
+    public async ValueTask ReceiveAsync(BackplaneMessage message)
+    {
+        if (message.SourceId == _subscription?.CacheInstanceId)
+            return;
+
+        var key = message.CacheKey ?? "";
+        if (_applying.Remove(key, out var earlier))
+            await earlier.ConfigureAwait(false);
+
+        if (_applying.Count == MaxApplying)
+        {
+            await Task.WhenAll(_applying.Values).ConfigureAwait(false);
+            _applying.Clear();
+        }
+
+        if (ApplyAsync(message) is { IsCompleted: false } applying)
+            _applying[key] = applying;
+    }
+
+    /// <summary>Drops the local entries. The second level and the other nodes keep theirs.</summary>
+    public void Drop(string cause, Exception? failure)
+    {
+        memory.Drop();
+        _tags?.ReadClears();
+        CacheMetrics.Drops.Add(1, new KeyValuePair<string, object?>("cache", options.CacheName));
+        if (_warnings.Allows(out var count))
+        {
+            log.LogWarning(
+                failure, "Cache {Cache} has dropped its local entries, because {Cause} (drop {Count})", options.CacheName, cause, count);
+        }
+    }
+
+    private async Task ApplyAsync(BackplaneMessage message)
+    {
+        try
+        {
+            if (_tags?.IsOutdated(message) != true)
+                await Hand(message).AsTask().WaitAsync(ApplyLimit, node.Clock).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            // A cache that was disposed meanwhile throws, and has no entries.
+            if (_subscription is not null)
+                Drop("it could not apply an invalidation", failure);
+        }
+    }
+
+    private ValueTask Hand(BackplaneMessage message) => _subscription?.IncomingMessageHandlerAsync?.Invoke(message) ?? default;
+}

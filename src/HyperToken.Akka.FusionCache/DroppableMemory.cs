@@ -1,0 +1,41 @@
+using Microsoft.Extensions.Caching.Memory;
+using Microsoft.Extensions.Primitives;
+
+namespace HyperToken.Caching;
+
+/// <summary>The first level of one cache. Its entries can be dropped at once, also from a memory cache that it shares with others.</summary>
+/// <remarks>
+/// FusionCache's own <c>Clear</c> cannot do that, whatever its options: it notes a time, and each later read of an older entry removes
+/// that entry from the second level and from all other nodes too.
+/// </remarks>
+internal sealed class DroppableMemory(IMemoryCache memory) : IMemoryCache
+{
+    private Generation _generation = new();
+
+    public void Drop() => Interlocked.Exchange(ref _generation, new Generation()).End();
+
+    public ICacheEntry CreateEntry(object key) => memory.CreateEntry(key).AddExpirationToken(Volatile.Read(ref _generation));
+
+    public bool TryGetValue(object key, out object? value) => memory.TryGetValue(key, out value);
+
+    public void Remove(object key) => memory.Remove(key);
+
+    /// <summary>The memory cache is the application's, or holds only managed objects.</summary>
+    public void Dispose()
+    {
+    }
+
+    /// <summary>The memory cache asks this token at each read, so a drop takes no time and no entry registers a callback.</summary>
+    private sealed class Generation : IChangeToken
+    {
+        private volatile bool _hasEnded;
+
+        public bool HasChanged => _hasEnded;
+
+        public bool ActiveChangeCallbacks => false;
+
+        public void End() => _hasEnded = true;
+
+        public IDisposable RegisterChangeCallback(Action<object?> callback, object? state) => default(CancellationTokenRegistration);
+    }
+}

@@ -1,0 +1,76 @@
+using Microsoft.Extensions.Caching.Memory;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
+using ZiggyCreatures.Caching.Fusion;
+
+namespace HyperToken.Caching;
+
+/// <summary>Connects the caches of an Akka cluster.</summary>
+public static class HyperTokenCaching
+{
+    /// <summary>
+    /// Sends the cache's invalidations to the caches of the same name on all nodes. A node that was cut off gets those that it has
+    /// missed. If it cannot be sure of that, it logs the cause and drops its local entries.
+    /// </summary>
+    /// <param name="builder">The cache. Its services also need <c>AddAkka</c> and <c>AddHyperToken</c>, before or after this call.</param>
+    public static IFusionCacheBuilder WithHyperTokenBackplane(this IFusionCacheBuilder builder)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        builder.Services.AddLogging().TryAddSingleton<CacheNode>();
+        var setup = new Setup(builder);
+        return builder
+            .WithOptions(setup.WrapMemory)
+            .WithBackplane(setup.CreateBackplane)
+            .WithPostSetup((_, cache) => setup.Backplane?.Attach(cache));
+    }
+
+    /// <summary>The steps that run while FusionCache builds a cache, in their order.</summary>
+    private sealed class Setup(IFusionCacheBuilder builder)
+    {
+        private FusionCacheOptions? _options;
+        private DroppableMemory? _memory;
+
+        public Backplane? Backplane { get; private set; }
+
+        private bool HasSecondLevel =>
+            builder is not { UseRegisteredDistributedCache: false, DistributedCache: null, DistributedCacheFactory: null };
+
+        /// <summary>This waits for the build, because the application may choose its memory cache after our call.</summary>
+        public void WrapMemory(FusionCacheOptions options)
+        {
+            var (isWrapped, chosen) = (_options is not null, ChosenMemory());
+            _options = options;
+            if (isWrapped)
+                return;
+
+            builder.UseRegisteredMemoryCache = false;
+            builder.MemoryCacheFactory = services =>
+            {
+                var shared = chosen(services);
+                if (shared is null && builder.ThrowIfMissingMemoryCache)
+                    return null!;
+
+                // Subscribing never blocks here. In the background, the cache could store entries before it hears invalidations.
+                _options.WaitForInitialBackplaneSubscribe = true;
+
+                // FusionCache takes any memory cache that it is given for a shared one, and would warn of colliding keys.
+                if (shared is null && !HasSecondLevel)
+                    _options.MissingCacheKeyPrefixWarningLogLevel = LogLevel.None;
+
+                return _memory = new DroppableMemory(shared ?? new MemoryCache(new MemoryCacheOptions()));
+            };
+        }
+
+        public Backplane CreateBackplane(IServiceProvider services) => Backplane = new Backplane(
+            services.GetRequiredService<CacheNode>(), _memory!, _options!, services.GetRequiredService<ILogger<Backplane>>());
+
+        private Func<IServiceProvider, IMemoryCache?> ChosenMemory() => builder switch
+        {
+            { UseRegisteredMemoryCache: true, MemoryCacheServiceKey: { } key } => services => services.GetKeyedService<IMemoryCache>(key),
+            { UseRegisteredMemoryCache: true } => services => services.GetService<IMemoryCache>(),
+            { MemoryCacheFactory: { } create } => services => create(services),
+            _ => _ => builder.MemoryCache,
+        };
+    }
+}

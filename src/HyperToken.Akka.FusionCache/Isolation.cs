@@ -1,0 +1,67 @@
+namespace HyperToken.Caching;
+
+/// <summary>Drops the entries at intervals for as long as this node may not hear some other node, which bounds their staleness.</summary>
+internal sealed class Isolation(TimeProvider clock, Action<string> drop) : IDisposable
+{
+    public static readonly TimeSpan DropEvery = TimeSpan.FromSeconds(30);
+
+    private readonly Lock _lock = new();
+    private readonly List<string> _causes = [];
+    private ITimer? _timer;
+    private bool _hasDropped;
+    private bool _isDisposed;
+
+    public void Begin(string cause)
+    {
+        lock (_lock)
+        {
+            if (_isDisposed || _causes.Contains(cause))
+                return;
+
+            _causes.Add(cause);
+            _timer ??= clock.CreateTimer(_ => DropIfIsolated(), state: null, DropEvery, DropEvery);
+        }
+    }
+
+    /// <summary>Returns whether the cause had begun.</summary>
+    public bool End(string cause)
+    {
+        lock (_lock)
+        {
+            if (!_causes.Remove(cause))
+                return false;
+            if (_causes.Count > 0)
+                return true;
+
+            // Repair may not reach back to the beginning, and a new node sees no gap before its first message.
+            if (_hasDropped)
+                drop($"for a long time {cause}");
+
+            _timer?.Dispose();
+            (_timer, _hasDropped) = (null, false);
+            return true;
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (_lock)
+        {
+            _isDisposed = true;
+            _causes.Clear();
+            _timer?.Dispose();
+        }
+    }
+
+    private void DropIfIsolated()
+    {
+        lock (_lock)
+        {
+            if (_causes.Count == 0)
+                return;
+
+            _hasDropped = true;
+            drop(_causes.Count == 1 ? _causes[0] : $"{_causes[0]}, among {_causes.Count} causes");
+        }
+    }
+}

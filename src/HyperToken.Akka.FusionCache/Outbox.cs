@@ -1,0 +1,144 @@
+using System.Buffers;
+using HyperToken.Topics;
+using Microsoft.Extensions.Logging;
+
+namespace HyperToken.Caching;
+
+/// <summary>
+/// Publishes a node's invalidations in order, as many in one message as have gathered. It never makes a cache wait. FusionCache's
+/// auto-recovery would give up silently in the end, so the outbox retries by itself, and tells the other nodes if it has to discard any.
+/// </summary>
+internal sealed class Outbox(TimeProvider clock, ILogger log)
+{
+    public const int MaxBytes = 8 << 20;
+
+    /// <summary>A longer message would not fit into one pack of the broadcast.</summary>
+    private const int BatchBytes = 24 << 10;
+
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _lock = new();
+    private readonly Queue<byte[]> _records = new();
+    private readonly ArrayBufferWriter<byte> _batch = new();
+    private ITopics? _topics;
+    private Task? _sending;
+    private int _bytes;
+    private bool _hasLoss;
+    private bool _isClosed;
+
+    /// <summary>Ends when all that was added so far is published.</summary>
+    public Task Flushed => Volatile.Read(ref _sending) ?? Task.CompletedTask;
+
+    /// <summary>Begins to publish. Until then, invalidations wait.</summary>
+    public void Open(ITopics topics)
+    {
+        lock (_lock)
+        {
+            _topics = topics;
+            Send();
+        }
+    }
+
+    public void Close()
+    {
+        lock (_lock)
+        {
+            _isClosed = true;
+            if (_records.Count > 0 || _hasLoss)
+                log.LogError("The node has stopped before it could publish its last invalidations. Other nodes may keep stale entries");
+
+            Discard();
+            _hasLoss = false;
+        }
+    }
+
+    /// <exception cref="InvalidOperationException">The node has stopped.</exception>
+    public void Add(byte[] record)
+    {
+        lock (_lock)
+        {
+            if (_isClosed)
+            {
+                CacheMetrics.Discarded.Add(1);
+                throw new InvalidOperationException("The invalidation cannot reach other nodes, because this node has stopped.");
+            }
+
+            _records.Enqueue(record);
+            _bytes += record.Length;
+            if (_bytes > MaxBytes)
+            {
+                log.LogWarning("{Count} invalidations wait, which is too many. All nodes will drop their entries instead", _records.Count);
+                Discard();
+                _hasLoss = true;
+            }
+
+            Send();
+        }
+    }
+
+    private void Discard()
+    {
+        CacheMetrics.Discarded.Add(_records.Count);
+        _records.Clear();
+        _bytes = 0;
+    }
+
+    private void Send()
+    {
+        if (_sending is not null || _topics is not { } topics)
+            return;
+
+        // The loop serves later callers too, so it must not see this one's span or logging scope.
+        using (ExecutionContext.SuppressFlow())
+            _sending = Task.Run(() => SendAsync(topics));
+    }
+
+    private async Task SendAsync(ITopics topics)
+    {
+        while (Next() is var (batch, count))
+        {
+            try
+            {
+                await topics.PublishAsync(Batch.Topic, batch).ConfigureAwait(false);
+            }
+            catch (Exception failure)
+            {
+                log.LogWarning(failure, "Invalidations could not be published. All nodes will be told to drop their entries instead");
+                CacheMetrics.Discarded.Add(count);
+                lock (_lock)
+                    _hasLoss = !_isClosed;
+
+                await Task.Delay(RetryAfter, clock).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private (byte[] Batch, int Count)? Next()
+    {
+        lock (_lock)
+        {
+            if (_hasLoss)
+            {
+                _hasLoss = false;
+                return ([Batch.Loss], 0);
+            }
+
+            if (_records.Count == 0)
+            {
+                _sending = null;
+                return null;
+            }
+
+            var count = 0;
+            _batch.ResetWrittenCount();
+            _batch.Write([Batch.Invalidations]);
+            for (; _batch.WrittenCount < BatchBytes && _records.TryDequeue(out var record); count++)
+            {
+                _batch.Write(record);
+                _bytes -= record.Length;
+            }
+
+            return (_batch.WrittenSpan.ToArray(), count);
+        }
+    }
+}
