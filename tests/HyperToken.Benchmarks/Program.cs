@@ -1,6 +1,7 @@
 using BenchmarkDotNet.Reports;
 using BenchmarkDotNet.Running;
 using HyperToken.Benchmarks;
+using HyperToken.Benchmarks.Caches;
 using HyperToken.Benchmarks.Cluster;
 using HyperToken.Benchmarks.Crowded;
 using HyperToken.Benchmarks.CutOff;
@@ -42,6 +43,10 @@ switch (args)
         return await GroupsRun.RunAsync(args[1..]);
     case [GroupNode.Verb, var name, var port, var role] when Enum.TryParse<MemberKind>(name, out var kind):
         return await GroupNode.RunAsync(kind, port, isMember: role == "member");
+    case ["caches", ..]:
+        return await CachesRun.RunAsync(args[1..]);
+    case [CacheProcess.Verb, _, _, _]:
+        return await CacheProcess.RunAsync(args[1..]);
     case ["encryption"]:
         return await EncryptionRun.RunAsync();
     case ["catch-up"]:

@@ -9,7 +9,7 @@ internal sealed class Fleet(Contender contender, PublishOptions options) : IDisp
     private static readonly TimeSpan BusyPeriod = TimeSpan.FromSeconds(0.5);
 
     /// <summary>This program turns the concurrent collector off for its other benchmarks. A service has it on.</summary>
-    private static readonly Dictionary<string, string> RuntimeDefaults = new() { ["DOTNET_gcConcurrent"] = "1" };
+    public static readonly Dictionary<string, string> RuntimeDefaults = new() { ["DOTNET_gcConcurrent"] = "1" };
 
     private readonly string _boardFile = Board.CreateFile(options.Nodes);
     private readonly List<ChildProcess> _nodes = [];

@@ -1,0 +1,50 @@
+using HyperToken.Benchmarks.CutOff;
+using HyperToken.Benchmarks.Publishing;
+
+namespace HyperToken.Benchmarks.Caches;
+
+/// <summary>The processes of one system: three caches, and the server if it is Redis.</summary>
+internal sealed class CacheFleet(Contender system) : IDisposable
+{
+    public const int Nodes = 3;
+
+    private readonly string _boardFile = Board.CreateFile(Nodes);
+    private readonly List<ChildProcess> _nodes = [];
+    private RedisServer? _server;
+
+    public Contender System => system;
+
+    public ChildProcess First => _nodes[0];
+
+    /// <param name="wires">Cables that can cut off the last node. They add a hop, so times are measured without them.</param>
+    public async Task StartAsync(Wires? wires)
+    {
+        var first = wires?.Add() ?? WirePorts.Direct();
+        if (system == CachesRun.Redis)
+            _server = await RedisServer.StartAsync(first.Inside);
+
+        for (var node = 0; node < Nodes; node++)
+            _nodes.Add(new ChildProcess([CacheProcess.Verb, system.Name, $"{node}", _boardFile], Fleet.RuntimeDefaults));
+
+        for (var node = 0; node < Nodes; node++)
+        {
+            var isLast = node == Nodes - 1;
+            if (isLast)
+                wires?.CutNodeComes();
+
+            var own = node == 0 ? first : wires?.Add() ?? WirePorts.Direct();
+            await _nodes[node].DoAsync($"start {own.Inside} {own.Outside} {(_server is null || isLast ? first.Outside : first.Inside)}");
+        }
+
+        await AskAllAsync<object?>("greet");
+    }
+
+    public Task<T[]> AskAllAsync<T>(string command) => Task.WhenAll(_nodes.Select(node => node.AskAsync<T>(command)));
+
+    public void Dispose()
+    {
+        _nodes.ForEach(node => node.Dispose());
+        _server?.Dispose();
+        File.Delete(_boardFile);
+    }
+}

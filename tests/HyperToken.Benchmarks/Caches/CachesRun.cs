@@ -1,0 +1,120 @@
+using System.Diagnostics;
+using HyperToken.Benchmarks.CutOff;
+using HyperToken.Benchmarks.Publishing;
+
+namespace HyperToken.Benchmarks.Caches;
+
+/// <summary>Measures the backplane for FusionCache beside the one for Redis, with each cache in a process of its own.</summary>
+internal static class CachesRun
+{
+    public static readonly Contender Redis = new("redis", "Redis");
+    public static readonly Contender Remote = new("remote", "Akka.Remote", Redis);
+    public static readonly Contender Direct = new("direct", "direct links", Redis);
+    public static readonly IReadOnlyList<Contender> Systems = [Redis, Remote, Direct];
+
+    private const int DefaultRounds = 5;
+    private const int Seconds = 2;
+    private const int WarmUpSeconds = 6;
+    private const int CutSteps = 100;
+
+    private static readonly TimeSpan CutTime = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RepairLimit = TimeSpan.FromSeconds(30);
+
+    /// <returns>1 if one of our caches has missed an invalidation.</returns>
+    public static async Task<int> RunAsync(string[] args)
+    {
+        if (!CountArgument.TryRead(args, DefaultRounds, max: 100, out var rounds) || RedisServer.Program is null)
+        {
+            await Console.Error.WriteLineAsync("caches [ROUNDS] takes 1 to 100 rounds, and needs redis-server on the PATH.");
+            return 2;
+        }
+
+        var isComplete = await MeasureAsync(rounds);
+        Console.WriteLine(Table.Line(["after a cut of 10 s", "missed", "stale entries", "valid entries dropped", "last repair after, s"]));
+        Console.WriteLine("|---|--:|--:|--:|--:|");
+        await CutAsync(Redis);
+
+        // A direct link goes to the port that its node names, which no cable of ours can stand in for.
+        return await CutAsync(Remote) && isComplete ? 0 : 1;
+    }
+
+    private static async Task<bool> MeasureAsync(int rounds)
+    {
+        var (rates, delays) = (new Table("deliveries a second", moreIsBetter: true), new Table("latency, ms"));
+        var fleets = Systems.Select(system => new CacheFleet(system)).ToList();
+        var isComplete = true;
+        try
+        {
+            foreach (var fleet in fleets)
+                await fleet.StartAsync(wires: null);
+
+            for (var round = 0; round <= rounds; round++)
+            {
+                await Console.Error.WriteLineAsync(round == 0 ? "warm-up" : $"round {round} of {rounds}");
+                foreach (var (load, fleet) in ((string[])["awaited", "all", "delay"]).SelectMany(_ => fleets, (load, each) => (load, each)))
+                {
+                    var command = $"publish {load} {(round == 0 ? WarmUpSeconds : Seconds)}";
+                    var published = load == "all"
+                        ? await fleet.AskAllAsync<Published>(command)
+                        : [await fleet.First.AskAsync<Published>(command)];
+                    double[] times = [.. (await fleet.AskAllAsync<double[]>("delays")).SelectMany(each => each).Order()];
+                    if (published.Sum(each => each.Received.Sum(received => Math.Abs(each.Sent - received))) is > 0 and var wrong)
+                    {
+                        Console.WriteLine($"{fleet.System.Title}: {wrong} deliveries are missing or too many.");
+                        isComplete &= fleet.System == Redis;
+                    }
+
+                    if (round > 0 && times is [])
+                        rates.Add(load == "all" ? "all nodes remove" : "one node removes", fleet.System, RateOf(published));
+
+                    foreach (var (row, share) in round > 0 && times is not [] ? [("median", 0.5), ("99 %", 0.99)] : ((string, double)[])[])
+                        delays.Add($"1,000 a second, {row}", fleet.System, times[(int)(times.Length * share)]);
+                }
+            }
+        }
+        finally
+        {
+            fleets.ForEach(fleet => fleet.Dispose());
+        }
+
+        Console.WriteLine(string.Join('\n', [.. rates.Markdown(Systems), "", .. delays.Markdown(Systems), ""]));
+        return isComplete;
+    }
+
+    private static double RateOf(Published[] published) => published.Sum(each => each.Received.Sum())
+        / Stopwatch.GetElapsedTime(published.Min(each => each.Began), published.Max(each => each.Ended)).TotalSeconds;
+
+    /// <summary>Cuts one node off while all nodes remove entries, and prints a row. Returns whether all have arrived.</summary>
+    private static async Task<bool> CutAsync(Contender system)
+    {
+        await using var wires = new Wires();
+        using var fleet = new CacheFleet(system);
+        await fleet.StartAsync(wires);
+        await fleet.AskAllAsync<object?>("fill");
+
+        var mend = wires.Cut();
+        using var steps = new PeriodicTimer(CutTime / CutSteps);
+        for (var step = 0; step < CutSteps; step++)
+        {
+            await fleet.AskAllAsync<object?>($"remove {step * CacheProcess.CutKeys / CutSteps} {CacheProcess.CutKeys / CutSteps}");
+            await steps.WaitForNextTickAsync();
+        }
+
+        mend(false);
+        var (since, missed, repairedAfter) = (Stopwatch.StartNew(), int.MaxValue, TimeSpan.Zero);
+        Staleness[] caches;
+        do
+        {
+            await steps.WaitForNextTickAsync();
+            caches = await fleet.AskAllAsync<Staleness>("staleness");
+            if (caches.Sum(each => each.Missed) is var now && now < missed)
+                (missed, repairedAfter) = (now, since.Elapsed);
+        }
+        while (missed > 0 && since.Elapsed < RepairLimit);
+
+        int[] counts = [missed, caches.Sum(each => each.Stale), caches.Sum(each => each.Dropped)];
+        var cells = counts.Select(count => FormattableString.Invariant($"{count:#,0}"));
+        Console.WriteLine(Table.Line([system.Title, .. cells, Table.Cell(repairedAfter.TotalSeconds)]));
+        return counts is [0, 0, _];
+    }
+}

@@ -1,0 +1,21 @@
+using Microsoft.Extensions.Caching.Memory;
+
+namespace HyperToken.Benchmarks.Caches;
+
+/// <summary>A first level that reports its removals. FusionCache's own events would start a task for each.</summary>
+internal sealed class WatchedMemory(Action<string> removed) : IMemoryCache
+{
+    private readonly MemoryCache _entries = new(new MemoryCacheOptions());
+
+    public ICacheEntry CreateEntry(object key) => _entries.CreateEntry(key);
+
+    public bool TryGetValue(object key, out object? value) => _entries.TryGetValue(key, out value);
+
+    public void Remove(object key)
+    {
+        _entries.Remove(key);
+        removed((string)key);
+    }
+
+    public void Dispose() => _entries.Dispose();
+}
