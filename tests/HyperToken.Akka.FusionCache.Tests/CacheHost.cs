@@ -24,6 +24,7 @@ internal sealed class CacheHost : IAsyncDisposable, ILoggerProvider, ILogger
           loglevel = OFF
           stdout-loglevel = OFF
           actor.provider = cluster
+          coordinated-shutdown.run-by-actor-system-terminate = off
           remote.dot-netty.tcp { hostname = 127.0.0.1, port = 0, applied-adapters = [trttl] }
           cluster { gossip-interval = 100 ms, leader-actions-interval = 100 ms, downing-provider-class = "" }
           cluster.failure-detector.acceptable-heartbeat-pause = 3 m
@@ -106,8 +107,7 @@ internal sealed class CacheHost : IAsyncDisposable, ILoggerProvider, ILogger
     {
         // Leaving in order takes seconds.
         await ClusterPeer.Of(System).Peer.KillAsync();
-        ((ExtendedActorSystem)System).Abort();
-        await System.WhenTerminated.WaitAsync(Patience.Limit);
+        await System.Terminate().WaitAsync(Patience.Limit);
         _host.Dispose();
     }
 

@@ -156,7 +156,7 @@ public sealed class DropTests
 
         await UntilAsync(a, () => !a.Has("tea"));
         await a.UntilWarnedAsync("this node has stopped");
-        Assert.Throws<FusionCacheBackplaneException>(() => a.Cache.Remove("tea"));
+        Assert.Throws<FusionCacheBackplaneException>(() => a.Cache.Remove("tea", entry => entry.ReThrowBackplaneExceptions = true));
     }
 
     /// <summary>Advances a host's clock until something holds.</summary>
