@@ -6,7 +6,8 @@ namespace HyperToken.Caching;
 
 /// <summary>
 /// Publishes a node's invalidations in order, as many in one message as have gathered. It never makes a cache wait. FusionCache's
-/// auto-recovery would give up silently in the end, so the outbox retries by itself, and tells the other nodes if it has to discard any.
+/// auto-recovery would give up silently in the end. So if the outbox has to discard any, it tells all nodes to drop their entries,
+/// and retries that until it succeeds.
 /// </summary>
 internal sealed class Outbox(TimeProvider clock, ILogger log)
 {

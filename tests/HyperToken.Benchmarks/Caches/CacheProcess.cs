@@ -109,8 +109,8 @@ internal sealed class CacheProcess(Contender system, int node, Board board)
     }
 
     /// <summary>The key carries the publisher, and the stamp that an <see cref="Inbox"/> expects.</summary>
-    private ValueTask RemoveAsync(object message) =>
-        _cache.RemoveAsync(FormattableString.Invariant($"{node}:{Interlocked.Increment(ref _sent)}:{BitConverter.ToInt64((byte[])message)}"));
+    private ValueTask RemoveAsync(object message) => _cache.RemoveAsync(
+        FormattableString.Invariant($"{node}:{Interlocked.Increment(ref _sent)}:{BitConverter.ToInt64((byte[])message)}"));
 
     private void OnRemoved(string key)
     {

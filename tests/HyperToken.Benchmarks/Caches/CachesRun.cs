@@ -17,6 +17,7 @@ internal static class CachesRun
     private const int WarmUpSeconds = 6;
     private const int CutSteps = 100;
 
+    private static readonly string[] Cases = ["awaited", "all", "delay"];
     private static readonly TimeSpan CutTime = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RepairLimit = TimeSpan.FromSeconds(30);
 
@@ -51,7 +52,7 @@ internal static class CachesRun
             for (var round = 0; round <= rounds; round++)
             {
                 await Console.Error.WriteLineAsync(round == 0 ? "warm-up" : $"round {round} of {rounds}");
-                foreach (var (load, fleet) in ((string[])["awaited", "all", "delay"]).SelectMany(_ => fleets, (load, each) => (load, each)))
+                foreach (var (load, fleet) in Cases.SelectMany(_ => fleets, (load, each) => (load, each)))
                 {
                     var command = $"publish {load} {(round == 0 ? WarmUpSeconds : Seconds)}";
                     var published = load == "all"
@@ -64,11 +65,17 @@ internal static class CachesRun
                         isComplete &= fleet.System == Redis;
                     }
 
-                    if (round > 0 && times is [])
-                        rates.Add(load == "all" ? "all nodes remove" : "one node removes", fleet.System, RateOf(published));
+                    if (round == 0)
+                        continue;
 
-                    foreach (var (row, share) in round > 0 && times is not [] ? [("median", 0.5), ("99 %", 0.99)] : ((string, double)[])[])
-                        delays.Add($"1,000 a second, {row}", fleet.System, times[(int)(times.Length * share)]);
+                    if (times is [])
+                    {
+                        rates.Add(load == "all" ? "all nodes remove" : "one node removes", fleet.System, RateOf(published));
+                        continue;
+                    }
+
+                    delays.Add("1,000 a second, median", fleet.System, times[times.Length / 2]);
+                    delays.Add("1,000 a second, 99th percentile", fleet.System, times[times.Length * 99 / 100]);
                 }
             }
         }
