@@ -19,7 +19,7 @@ internal sealed class Backplane(CacheNode node, DroppableMemory memory, FusionCa
 
     public string? Channel => _subscription?.ChannelName;
 
-    public void Attach(IFusionCache cache) => _tags = new TagTimes(cache, options, Hand, node.Clock, log);
+    public void Attach(IFusionCache cache) => _tags = new TagTimes(cache, options, memory, Hand, node.Clock, log);
 
     public void Subscribe(BackplaneSubscriptionOptions subscription)
     {
@@ -36,8 +36,11 @@ internal sealed class Backplane(CacheNode node, DroppableMemory memory, FusionCa
         _tags?.Stop();
     }
 
-    public void Publish(BackplaneMessage message, FusionCacheEntryOptions options, CancellationToken token = default) =>
+    public void Publish(BackplaneMessage message, FusionCacheEntryOptions options, CancellationToken token = default)
+    {
+        _tags?.NoteClear(message);
         node.Outbox.Add(Batch.RecordOf(Channel ?? throw new InvalidOperationException("The cache has no backplane any more."), message));
+    }
 
     public ValueTask SubscribeAsync(BackplaneSubscriptionOptions subscription)
     {
@@ -97,8 +100,7 @@ internal sealed class Backplane(CacheNode node, DroppableMemory memory, FusionCa
     {
         try
         {
-            if (_tags?.IsOutdated(message) != true)
-                await Hand(message).AsTask().WaitAsync(ApplyLimit, node.Clock).ConfigureAwait(false);
+            await (_tags?.ApplyAsync(message) ?? Hand(message)).AsTask().WaitAsync(ApplyLimit, node.Clock).ConfigureAwait(false);
         }
         catch (Exception failure)
         {

@@ -11,8 +11,15 @@ namespace HyperToken.Caching;
 internal sealed class DroppableMemory(IMemoryCache memory) : IMemoryCache
 {
     private Generation _generation = new();
+    private volatile bool _hasDropped;
 
-    public void Drop() => Interlocked.Exchange(ref _generation, new Generation()).End();
+    public bool HasDropped => _hasDropped;
+
+    public void Drop()
+    {
+        _hasDropped = true;
+        Interlocked.Exchange(ref _generation, new Generation()).End();
+    }
 
     public ICacheEntry CreateEntry(object key) => memory.CreateEntry(key).AddExpirationToken(Volatile.Read(ref _generation));
 

@@ -5,13 +5,14 @@ using ZiggyCreatures.Caching.Fusion.Backplane;
 namespace HyperToken.Caching;
 
 /// <summary>
-/// Keeps the times of <c>RemoveByTag</c> and <c>Clear</c> right when invalidations are late or lost. FusionCache removes nothing at these
-/// calls: it stores their time under a special key, and takes older entries for invalid when it reads them.
+/// Keeps <c>RemoveByTag</c> and <c>Clear</c> in force when invalidations are late or lost. FusionCache removes nothing at these calls:
+/// it stores their time under a special key, and takes older entries for invalid when it reads them.
 /// </summary>
 internal sealed class TagTimes
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(5);
     private static readonly FusionCacheEntryOptions FromMemory = new() { SkipDistributedCacheRead = true, AllowStaleOnReadOnly = true };
+    private static readonly FusionCacheEntryOptions FromAnyLevel = new() { SkipMemoryCacheWrite = true, AllowStaleOnReadOnly = true };
 
     private static readonly FusionCacheEntryOptions FromSecondLevel = new()
     {
@@ -21,41 +22,77 @@ internal sealed class TagTimes
         ReThrowDistributedCacheExceptions = true,
     };
 
+    private readonly Lock _lock = new();
     private readonly IFusionCache _cache;
+    private readonly DroppableMemory _memory;
     private readonly Func<BackplaneMessage, ValueTask> _apply;
     private readonly TimeProvider _clock;
     private readonly ILogger _log;
     private readonly string _keyPrefix;
     private readonly string _tagPrefix;
-    private readonly string[] _clearKeys;
+    private readonly string _removeAllKey;
+    private readonly string _expireAllKey;
     private volatile bool _hasStopped;
+    private long _removedAllAt;
     private int _wanted;
 
-    public TagTimes(IFusionCache cache, FusionCacheOptions options, Func<BackplaneMessage, ValueTask> apply, TimeProvider clock, ILogger log)
+    public TagTimes(
+        IFusionCache cache,
+        FusionCacheOptions options,
+        DroppableMemory memory,
+        Func<BackplaneMessage, ValueTask> apply,
+        TimeProvider clock,
+        ILogger log)
     {
         var strings = options.InternalStrings;
-        (_cache, _apply, _clock, _log) = (cache, apply, clock, log);
+        (_cache, _memory, _apply, _clock, _log) = (cache, memory, apply, clock, log);
         (_keyPrefix, _tagPrefix) = (options.CacheKeyPrefix ?? "", options.CacheKeyPrefix + strings.TagCacheKeyPrefix);
-        _clearKeys = options.DisableTagging
-            ? []
-            : [strings.TagCacheKeyPrefix + strings.ClearRemoveTag, strings.TagCacheKeyPrefix + strings.ClearExpireTag];
+        (_removeAllKey, _expireAllKey) = (_tagPrefix + strings.ClearRemoveTag, _tagPrefix + strings.ClearExpireTag);
 
         // While the circuit breaker is open, a read finds nothing and does not fail.
         cache.Events.Distributed.CircuitBreakerChange += (_, change) =>
         {
-            if (change.IsClosed)
+            if (change.IsClosed && memory.HasDropped)
                 ReadClears();
         };
     }
 
-    /// <summary>
-    /// Whether the cache knows a later time for the message's tag. FusionCache would go back to the earlier one, and so revive the entries
-    /// from between the two.
-    /// </summary>
-    public bool IsOutdated(BackplaneMessage message) =>
-        message is { Action: BackplaneMessageAction.EntrySet, CacheKey: { } key }
-        && key.StartsWith(_tagPrefix, StringComparison.Ordinal)
-        && _cache.GetOrDefault(key[_keyPrefix.Length..], 0L, FromMemory) > message.Timestamp;
+    /// <summary>Notes the time if the message is that of a <c>Clear</c> without fail-safe, and returns whether it is a new one.</summary>
+    public bool NoteClear(BackplaneMessage message)
+    {
+        if (message.Action != BackplaneMessageAction.EntrySet || message.CacheKey != _removeAllKey)
+            return false;
+
+        lock (_lock)
+        {
+            var isNew = message.Timestamp > _removedAllAt;
+            _removedAllAt = Math.Max(_removedAllAt, message.Timestamp);
+            return isNew;
+        }
+    }
+
+    /// <summary>Hands an invalidation to the cache, corrected where it would undo a later one.</summary>
+    public async ValueTask ApplyAsync(BackplaneMessage message)
+    {
+        var (source, key, time) = (message.SourceId, message.CacheKey ?? "", message.Timestamp);
+        if (message.Action == BackplaneMessageAction.EntrySet && key.StartsWith(_tagPrefix, StringComparison.Ordinal))
+        {
+            // Expiring an entry renews its time. So it would outlive a Clear that was on its way, and fail-safe would serve it.
+            if (NoteClear(message))
+                _memory.Drop();
+
+            // FusionCache would go back to the earlier of two times, and so revive the entries from between them.
+            var known = await TimeAsync(key, _memory.HasDropped ? FromAnyLevel : FromMemory).ConfigureAwait(false);
+            message = new BackplaneMessage(Math.Max(time, known)) { SourceId = source, CacheKey = key, Action = message.Action };
+        }
+        else if (time <= Volatile.Read(ref _removedAllAt))
+        {
+            // For the same reason, an invalidation from before a Clear must not merely expire its entry.
+            message = new BackplaneMessage(time) { SourceId = source, CacheKey = key, Action = BackplaneMessageAction.EntryRemove };
+        }
+
+        await _apply(message).ConfigureAwait(false);
+    }
 
     /// <summary>
     /// Reads the times of the last <c>Clear</c> from the second level. FusionCache does that only once, so after a lost one it would
@@ -69,18 +106,19 @@ internal sealed class TagTimes
 
     public void Stop() => _hasStopped = true;
 
+    private ValueTask<long> TimeAsync(string key, FusionCacheEntryOptions from) =>
+        _cache.GetOrDefaultAsync(key[_keyPrefix.Length..], 0L, from);
+
     private async Task ReadWhileWantedAsync()
     {
         for (var wanted = Volatile.Read(ref _wanted); wanted > 0 && !_hasStopped;)
         {
             try
             {
-                foreach (var key in _clearKeys)
+                foreach (var key in (string[])[_removeAllKey, _expireAllKey])
                 {
-                    var time = await _cache.GetOrDefaultAsync(key, 0L, FromSecondLevel).ConfigureAwait(false);
-                    var clear = BackplaneMessage.CreateForEntrySet(nameof(HyperToken), _keyPrefix + key, time);
-                    if (time > 0 && !IsOutdated(clear))
-                        await _apply(clear).ConfigureAwait(false);
+                    if (await TimeAsync(key, FromSecondLevel).ConfigureAwait(false) is > 0 and var time)
+                        await ApplyAsync(BackplaneMessage.CreateForEntrySet(nameof(HyperToken), key, time)).ConfigureAwait(false);
                 }
 
                 wanted = Interlocked.Add(ref _wanted, -wanted);

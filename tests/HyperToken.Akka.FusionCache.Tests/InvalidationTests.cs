@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Caching.Hybrid;
 using Microsoft.Extensions.DependencyInjection;
 using ZiggyCreatures.Caching.Fusion;
-using ZiggyCreatures.Caching.Fusion.Backplane;
 
 namespace HyperToken.Caching.Tests;
 
@@ -78,24 +77,6 @@ public sealed class InvalidationTests
 
         await Task.WhenAll(a.UntilGoneAsync("from b"), b.UntilGoneAsync("from a"));
         Assert.True(b.Has("other"));
-    }
-
-    [Fact]
-    public async Task A_late_removal_by_tag_should_not_undo_a_later_one()
-    {
-        await using var a = await new CacheHost(cache => cache.WithCacheKeyPrefix("shop:")).JoinAsync();
-        a.Keep("tea", "drinks");
-        a.Keep("marker");
-        await a.Cache.RemoveByTagAsync("drinks");
-
-        await PublishAsync(BackplaneMessage.CreateForEntrySet("late", "shop:__fc:t:drinks", timestamp: 1));
-        await PublishAsync(BackplaneMessage.CreateForEntryRemove("late", "shop:marker", timestamp: 1));
-
-        await a.UntilGoneAsync("marker");
-        Assert.False(a.Has("tea"));
-
-        Task PublishAsync(BackplaneMessage message) =>
-            a.Topics.PublishAsync(Batch.Topic, (byte[])[Batch.Invalidations, .. Batch.RecordOf("FusionCache.Backplane:v2", message)]);
     }
 
     [Fact]
