@@ -41,7 +41,7 @@ internal static class CachesRun
 
     private static async Task<bool> MeasureAsync(int rounds)
     {
-        var (rates, delays) = (new Table("deliveries a second", moreIsBetter: true), new Table("latency, ms"));
+        var (rates, delays) = (new Table("invalidations a second", moreIsBetter: true), new Table("latency, ms"));
         var fleets = Systems.Select(system => new CacheFleet(system)).ToList();
         var isComplete = true;
         try
