@@ -3,7 +3,7 @@ using Microsoft.Extensions.Primitives;
 
 namespace HyperToken.Caching;
 
-/// <summary>The first level of one cache. Its entries can be dropped at once, also from a memory cache that it shares with others.</summary>
+/// <summary>The first level of one cache. Its entries can be dropped at once, also from a shared memory cache.</summary>
 /// <remarks>
 /// FusionCache's own <c>Clear</c> cannot do that, whatever its options: it notes a time, and each later read of an older entry removes
 /// that entry from the second level and from all other nodes too.
