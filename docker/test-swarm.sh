@@ -55,7 +55,9 @@ status() {
     done
     return 1
 }
-are_peers() { [ "$(status --json | grep -o '"peers":[0-9]*' | cut -d: -f2)" -eq "$1" ]; }
+are_peers() {
+    [ "$(status --json | grep -o '"peers":[0-9]*' | cut -d: -f2)" -eq "$1" ] || { status; on 1 service ls; false; }
+}
 
 # Whether a relay names only machines to its clients, who cannot resolve the names of tasks.
 names_machines() {
