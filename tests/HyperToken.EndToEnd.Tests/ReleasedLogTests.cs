@@ -60,20 +60,22 @@ public sealed class ReleasedLogTests : IAsyncLifetime
     [ReleasedFact]
     public async Task Released_and_new_members_should_share_a_group_and_hand_it_over_in_both_directions()
     {
+        // On a busy machine a new node may not hear the dispatcher for seconds. Like a node behind a cut, it would then dispatch too.
+        const string second = $"{ServiceProgram.AwaitsMember} = on";
         var publisher = _service.Add("publisher");
         var (released, today) = (_service.Add("released", isMember: true), _service.Add("today", isMember: true));
         await _service.StartAsync(publisher, Libraries.Today, seed: publisher);
         await _service.StartAsync(released, Libraries.Released, seed: publisher);
-        await _service.StartAsync(today, Libraries.Today, seed: publisher);
+        await _service.StartAsync(today, Libraries.Today, seed: publisher, second);
         _service.OnTick = () => publisher.Publish(1);
         await ShareAsync(dispatcher: released, today);
 
         // The oldest node with a member dispatches.
         await _service.StopAsync(released);
-        await _service.StartAsync(released, Libraries.Released, seed: publisher);
+        await _service.StartAsync(released, Libraries.Released, seed: publisher, second);
         await ShareAsync(dispatcher: today, released);
         await _service.StopAsync(today);
-        await _service.StartAsync(today, Libraries.Today, seed: publisher);
+        await _service.StartAsync(today, Libraries.Today, seed: publisher, second);
         await ShareAsync(dispatcher: released, today);
 
         Assert.DoesNotContain(_service.Handled.CountBy(each => each.Number), each => each.Value > 1);

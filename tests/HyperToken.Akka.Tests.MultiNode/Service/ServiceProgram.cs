@@ -25,6 +25,9 @@ internal sealed class ServiceProgram(ActorSystem system, HyperTokenTopics topics
     /// <summary>The setting that makes the node a member of a group, in place of its named subscription.</summary>
     public const string InGroup = "service.in-group";
 
+    /// <summary>The setting that lets the node join the group only when it has heard of another member.</summary>
+    public const string AwaitsMember = "service.awaits-member";
+
     /// <summary>The setting that gives the node subscriptions of all three kinds, and makes it report all that a checker needs.</summary>
     public const string IsObserved = "service.is-observed";
 
@@ -71,6 +74,9 @@ internal sealed class ServiceProgram(ActorSystem system, HyperTokenTopics topics
         }
 
         Cluster.Get(system).Subscribe(NewSubscriber("cluster"), ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.MemberDowned));
+        while (system.Settings.Config.GetBoolean(AwaitsMember) && !(await topics.SubscribersAsync(Topic)).Any(each => each.Group == Group))
+            await Task.Delay(TimeSpan.FromMilliseconds(50));
+
         await (system.Settings.Config.GetBoolean(InGroup)
             ? topics.SubscribeGroupAsync(Topic, Group, NewSubscriber("member"))
             : topics.SubscribeNamedAsync(Topic, Subscription, NewSubscriber("named")));

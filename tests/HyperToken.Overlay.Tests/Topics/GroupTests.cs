@@ -46,6 +46,38 @@ public sealed class GroupTests
         Assert.NotNull(nodes[1].Dispatches);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_new_node_should_not_dispatch_until_a_slow_member_has_answered_or_is_removed(bool answers)
+    {
+        var network = new RouterNetwork();
+        RouterNode[] nodes = [network.Add(member: "slow"), network.Add(member: "publisher")];
+        Join(nodes[..1]);
+        network.RunUntil(() => nodes[0].Dispatches is not null);
+        network.Run(1);
+        nodes[0].IsCutOff = true;
+        var added = network.Add(member: "new");
+        added.Do(router => router.OnMembers(["publisher", "slow"]));
+        Join([added]);
+        network.Run(20);
+        Assert.Null(added.Dispatches);
+
+        if (answers)
+        {
+            nodes[0].IsCutOff = false;
+        }
+        else
+        {
+            network.Nodes.Remove(nodes[0]);
+            added.Do(router => router.OnMembers(["publisher"]));
+        }
+
+        network.Run(3);
+        Assert.Equal(!answers, added.Dispatches is not null);
+        Assert.False(added.Router.Groups.Find(Member.Name, Member.Label)!.IsAboutToBegin);
+    }
+
     [Fact]
     public void A_process_that_says_hello_before_the_cluster_removes_the_last_one_at_its_address_should_take_part_once_it_has_joined()
     {

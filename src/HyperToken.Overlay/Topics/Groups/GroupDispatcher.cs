@@ -141,9 +141,13 @@ internal sealed class GroupDispatcher(
         return _phase != Phase.Following || Members.Any(member => member.Node == context.Self);
     }
 
-    /// <summary>A node with a member may have made a claim that is still on its way, so even a silent one has to answer.</summary>
+    /// <summary>
+    /// A node with a member may have made a claim that is still on its way, so even a silent one has to answer. So does a node of the
+    /// cluster that has never answered, because it may have a member.
+    /// </summary>
     private bool IsUncontested() =>
         exchange.IsSynced(_claimSync)
+        && !exchange.AwaitsMember
         && context.HasCome(registry.LostDispatcherHeardAt + TakeOverAfter ?? Instant.Zero)
         && Members.All(member => member.Node == context.Self || member.Node.Synced >= _claimSync)
         && registry.Like(RegistrationKind.Dispatcher, key.Topic, key.Name).All(claim => claim.Node == context.Self);

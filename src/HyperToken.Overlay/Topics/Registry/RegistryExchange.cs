@@ -21,6 +21,9 @@ internal sealed class RegistryExchange(TopicContext context, SessionTable sessio
     /// <summary>Whether <see cref="Flush"/> has something to send.</summary>
     public bool HasChanges => _wantsSync || _changed.Count > 0;
 
+    /// <inheritdoc cref="SessionTable.AwaitsMember"/>
+    public bool AwaitsMember => sessions.AwaitsMember;
+
     /// <summary>Sets the number of this node's actors under a registration.</summary>
     public void Register(Registration registration, int count)
     {

@@ -49,6 +49,10 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     /// <summary>Whether publishers may go on.</summary>
     public bool HasRoom => _full.Count == 0;
 
+    /// <summary>Whether a node that was greeted has yet to send its registrations, and may be a member of the cluster.</summary>
+    public bool AwaitsMember =>
+        Nodes.Any(node => node.Synced == 0) && _members.Except(Nodes.Where(node => node.Synced > 0).Select(node => node.Member)).Any();
+
     public bool Contains(PeerId id) => _nodes.ContainsKey(id);
 
     /// <summary>Begins a session with a node, unless there is one.</summary>
