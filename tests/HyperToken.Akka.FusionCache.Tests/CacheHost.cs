@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Hosting;
-using Akka.Remote;
 using Akka.Remote.Transport;
 using HyperToken.Clustering;
 using HyperToken.Topics;
@@ -18,20 +17,6 @@ namespace HyperToken.Caching.Tests;
 /// <summary>A host with a node and a cache. The backplane's clock stands still until a test advances it.</summary>
 internal sealed class CacheHost : IAsyncDisposable, ILoggerProvider, ILogger
 {
-    /// <summary>No member is downed, and none is unreachable on a busy machine, unless a test says otherwise.</summary>
-    private const string Config = $$"""
-        akka {
-          loglevel = OFF
-          stdout-loglevel = OFF
-          actor.provider = cluster
-          coordinated-shutdown.run-by-actor-system-terminate = off
-          remote.dot-netty.tcp { hostname = 127.0.0.1, port = 0, applied-adapters = [trttl] }
-          cluster { gossip-interval = 100 ms, leader-actions-interval = 100 ms, downing-provider-class = "" }
-          cluster.failure-detector.acceptable-heartbeat-pause = 3 m
-        }
-        {{LongTimeouts.Handshake}}
-        """;
-
     private static readonly FusionCacheEntryOptions MemoryOnly =
         new(TimeSpan.FromHours(1)) { SkipBackplaneNotifications = true, SkipDistributedCacheRead = true, SkipDistributedCacheWrite = true };
 
@@ -42,7 +27,7 @@ internal sealed class CacheHost : IAsyncDisposable, ILoggerProvider, ILogger
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Logging.AddProvider(this);
         builder.Services.AddSingleton<TimeProvider>(Clock);
-        builder.Services.AddAkka("shop", akka => akka.AddHocon($"{Config}\n{config}", HoconAddMode.Prepend)).AddHyperToken();
+        builder.Services.AddAkka("shop", akka => akka.AddHocon($"{TestNode.Config}\n{config}", HoconAddMode.Prepend)).AddHyperToken();
         var cache = builder.Services.AddFusionCache().WithHyperTokenBackplane()
             .WithDefaultEntryOptions(entry => (entry.Duration, entry.AllowBackgroundBackplaneOperations) = (TimeSpan.FromHours(1), false));
         if (secondLevel is not null)
@@ -97,17 +82,13 @@ internal sealed class CacheHost : IAsyncDisposable, ILoggerProvider, ILogger
         return UntilGoneAsync("marker");
     }
 
-    public Task ThrottleAsync(CacheHost other, ThrottleMode mode) => ((IRemoteActorRefProvider)((ExtendedActorSystem)System).Provider)
-        .Transport.ManagementCommand(new SetThrottle(other.Cluster.SelfAddress, ThrottleTransportAdapter.Direction.Both, mode))
-        .WaitAsync(Patience.Limit);
+    public Task ThrottleAsync(CacheHost other, ThrottleMode mode) => TestNode.ThrottleAsync(System, other.System, mode);
 
     public Task StopAsync() => _host.StopAsync();
 
     public async ValueTask DisposeAsync()
     {
-        // Leaving in order takes seconds.
-        await ClusterPeer.Of(System).Peer.KillAsync();
-        await System.Terminate().WaitAsync(Patience.Limit);
+        await TestNode.KillAsync(System);
         _host.Dispose();
     }
 

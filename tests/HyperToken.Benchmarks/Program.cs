@@ -1,7 +1,7 @@
 using BenchmarkDotNet.Reports;
 using BenchmarkDotNet.Running;
 using HyperToken.Benchmarks;
-using HyperToken.Benchmarks.Caches;
+using HyperToken.Benchmarks.Backplanes;
 using HyperToken.Benchmarks.Cluster;
 using HyperToken.Benchmarks.Crowded;
 using HyperToken.Benchmarks.CutOff;
@@ -44,9 +44,13 @@ switch (args)
     case [GroupNode.Verb, var name, var port, var role] when Enum.TryParse<MemberKind>(name, out var kind):
         return await GroupNode.RunAsync(kind, port, isMember: role == "member");
     case ["caches", ..]:
-        return await CachesRun.RunAsync(args[1..]);
-    case [CacheProcess.Verb, _, _, _]:
-        return await CacheProcess.RunAsync(args[1..]);
+        return await BackplaneRun.Caches.RunAsync(args[1..]);
+    case ["signalr", ..]:
+        return await BackplaneRun.SignalR.RunAsync(args[1..]);
+    case [BackplaneProcess.Verb, "caches", _, _, _]:
+        return await new CacheProcess(args[2..]).RunAsync();
+    case [BackplaneProcess.Verb, "signalr", _, _, _]:
+        return await new HubProcess(args[2..]).RunAsync();
     case ["encryption"]:
         return await EncryptionRun.RunAsync();
     case ["catch-up"]:

@@ -41,6 +41,7 @@ internal static class Usage
               publish [OPTIONS]          topics with each node in a process of its own, beside DistributedPubSub and NATS
               cluster [OPTIONS]          topics in an Akka cluster, beside Akka.NET's DistributedPubSub on the same nodes
               caches [ROUNDS]            the backplane for FusionCache beside the one for Redis: rate, latency, and a cut of 10 s
+              signalr [ROUNDS]           the same for the backplane for SignalR
               encryption                 encrypted links beside plain ones: deliveries, and the cost of opening one
               log [NATS-SERVER]          the cost of log files; with the path of nats-server, beside JetStream
               groups [OPTIONS]           a group of four processes: its rate beside JetStream, and how busy it keeps its members

@@ -79,9 +79,15 @@ public sealed class Browser : IAsyncLifetime
     internal async Task<IPage> OpenAsync(NodeProcess relay, string path)
     {
         var address = (await relay.ReadyAsync()).GetProperty("clients").GetString()!.Replace("ws://", "http://", StringComparison.Ordinal);
+        var page = await NewPageAsync();
+        await page.GotoAsync(address + path);
+        return page;
+    }
+
+    internal async Task<IPage> NewPageAsync()
+    {
         var page = await (await _browser!.NewContextAsync()).NewPageAsync();
         page.SetDefaultTimeout((float)Patience.Limit.TotalMilliseconds);
-        await page.GotoAsync(address + path);
         return page;
     }
 

@@ -8,6 +8,21 @@ public sealed class BrowserFactAttribute : FactAttribute
     /// <summary>Whether tests fail where they would be skipped.</summary>
     internal static bool IsRequired { get; } = Environment.GetEnvironmentVariable("HYPERTOKEN_REQUIRE_BROWSER") == "1";
 
+    /// <summary>The folder <c>node_modules</c> of <c>tests/browser</c>, if an environment variable names it.</summary>
+    internal static string? NodePackages { get; } = Environment.GetEnvironmentVariable("HYPERTOKEN_NODE_MODULES");
+
+    /// <summary>Whether the test needs <see cref="NodePackages"/>, too.</summary>
+    public bool NeedsNodePackages
+    {
+        get;
+        init
+        {
+            field = value;
+            if (value && !IsRequired && NodePackages is null)
+                Skip ??= "HYPERTOKEN_NODE_MODULES does not name the packages of tests/browser";
+        }
+    }
+
     /// <summary>Why the test is skipped in Firefox, if it is.</summary>
     public string? NotInFirefox
     {

@@ -5,8 +5,8 @@ using HyperToken.Publishing;
 namespace HyperToken.Topics;
 
 /// <summary>
-/// The objects of selective topics whose calls have ended, until the topics' actor routes them. Callers that want to know who gets their
-/// object wait for that actor instead.
+/// The objects for selective topics and for names whose calls have ended, until the topics' actor routes them. Callers that want to know
+/// who gets their object wait for that actor instead.
 /// </summary>
 internal sealed class AdmittedObjects(PublishQueue queue) : IAdmission
 {

@@ -50,8 +50,12 @@ public sealed partial class HyperTokenTopics
         return new Registration(RegistrationKind.Actor, name);
     }
 
-    private async Task<bool> SendAsync(TopicRoute route, string name, object message, SendOptions options) =>
-        await RouteAsync(route, ActorName(name).Name, message, options.Sender ?? ActorCell.GetCurrentSelfOrNoSender()).ConfigureAwait(false) > 0;
+    private async Task<bool> SendAsync(TopicRoute route, string name, object message, SendOptions options)
+    {
+        var sender = options.Sender ?? ActorCell.GetCurrentSelfOrNoSender();
+        var nodes = await RouteAsync(route, ActorName(name).Name, message, sender, options.EndsWhenAccepted).ConfigureAwait(false);
+        return nodes > 0 || options.EndsWhenAccepted;
+    }
 }
 
 /// <summary>Says how an object is sent to the actors with a name.</summary>
@@ -65,4 +69,10 @@ public readonly record struct SendOptions
 
     /// <summary>Whether <c>SendToAllAsync</c> leaves out the actors of this node.</summary>
     public bool SkipsThisNode { get; init; }
+
+    /// <summary>
+    /// Whether the call ends at once while the node has room, as <c>PublishAsync</c> does. That is much faster for a caller that awaits
+    /// each call. The result is then true, even if no actor has the name.
+    /// </summary>
+    public bool EndsWhenAccepted { get; init; }
 }

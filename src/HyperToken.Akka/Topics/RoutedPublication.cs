@@ -15,7 +15,7 @@ namespace HyperToken.Topics;
 internal sealed class RoutedPublication(TopicRoute route, string name, object message, IActorRef? sender, ReadOnlyMemory<byte> payload)
     : Publication<int>(TopicMessage.MessageType, payload), INoSerializationVerificationNeeded
 {
-    private bool _isAdmitted;
+    private bool _isDeliveredHere;
 
     /// <summary>Whether its caller needs no number, so that the call may end before the object is routed.</summary>
     public bool MayEndEarly { get; init; }
@@ -27,7 +27,7 @@ internal sealed class RoutedPublication(TopicRoute route, string name, object me
     public RoutePart? Part { get; init; }
 
     public RoutedObject Routed =>
-        new(route, name, Payload, _isAdmitted ? HostRef.None : Own, IsBroadcastAnyway: Broadcast is not null) { Part = Part };
+        new(route, name, Payload, _isDeliveredHere ? HostRef.None : Own, IsBroadcastAnyway: Broadcast is not null) { Part = Part };
 
     private HostRef Own => new(new OwnObject(name, message, sender, Payload));
 
@@ -36,11 +36,13 @@ internal sealed class RoutedPublication(TopicRoute route, string name, object me
 
     public override void Succeed(EnvelopeBody message, int sentTo) => Succeed();
 
-    /// <summary>Ends the call. This node's subscribers get the object now, and the other nodes when it is routed.</summary>
+    /// <summary>Ends the call. A topic's subscribers on this node get the object now, and all other receivers when it is routed.</summary>
     public void Admit(TopicsHandle topics)
     {
-        _isAdmitted = true;
-        topics.TellOfOwn(new OwnObjectBroadcast(name, Own));
+        _isDeliveredHere = route == TopicRoute.Topic;
+        if (_isDeliveredHere)
+            topics.TellOfOwn(new OwnObjectBroadcast(name, Own));
+
         Succeed();
     }
 

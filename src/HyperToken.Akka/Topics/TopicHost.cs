@@ -176,7 +176,7 @@ internal sealed class TopicHost : ComponentHost
         var reason = $"Peer {_context.Self.Id.ShortId} has stopped.";
         _queue.Close(reason);
         if (_admitted.Count + _queue.Count is > 0 and var unsent)
-            Extension.Limits.WarnOf(nameof(AdmittedObjects), $"{reason} {unsent} objects of selective topics were not sent.");
+            Extension.Limits.WarnOf(nameof(AdmittedObjects), $"{reason} {unsent} objects for selective topics or names were not sent.");
     }
 
     protected override NodeSignal Report() => new TopicsReported(_context.Counters with { });

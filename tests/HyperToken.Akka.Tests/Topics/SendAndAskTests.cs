@@ -25,6 +25,23 @@ public sealed class SendAndAskTests : TopicsTestKit
     }
 
     [Fact]
+    public async Task Calls_that_end_when_accepted_should_keep_their_order_and_reach_no_topic_of_that_name()
+    {
+        var topics = await StartTopicsAsync(2);
+        TestProbe[] workers = [CreateTestProbe(), CreateTestProbe()];
+        await Task.WhenAll(workers.Select((worker, node) => topics[node].RegisterAsync("worker", worker)));
+        await topics[0].SubscribeAsync("worker", TestActor);
+
+        for (var i = 0; i < 300; i++)
+            await topics[0].SendToAllAsync("worker", i, new SendOptions { EndsWhenAccepted = i % 10 > 0 });
+
+        Assert.True(await topics[0].SendAsync("nobody", "lost", new SendOptions { EndsWhenAccepted = true }));
+        Assert.All(workers, worker => Assert.Equal(Enumerable.Range(0, 300).Cast<object>(), worker.ReceiveN(300)));
+        await topics[0].PublishAsync("worker", "published");
+        ExpectMsg("published");
+    }
+
+    [Fact]
     public async Task An_actor_should_be_found_by_its_path_until_it_unregisters()
     {
         var topics = await StartTopicsAsync(2);

@@ -2,11 +2,17 @@ using System.Diagnostics;
 using HyperToken.Benchmarks.CutOff;
 using HyperToken.Benchmarks.Publishing;
 
-namespace HyperToken.Benchmarks.Caches;
+namespace HyperToken.Benchmarks.Backplanes;
 
-/// <summary>Measures the backplane for FusionCache beside the one for Redis, with each cache in a process of its own.</summary>
-internal static class CachesRun
+/// <summary>Measures one of our backplanes beside the one for Redis, with each node in a process of its own.</summary>
+/// <param name="Name">Its name on the command line.</param>
+/// <param name="Unit">What it counts.</param>
+/// <param name="CutColumns">What the nodes count after a cut. The first is what they have missed, and the first two must be zero.</param>
+internal sealed record BackplaneRun(string Name, string Unit, string[] CutColumns)
 {
+    public static readonly BackplaneRun Caches = new("caches", "invalidations", ["missed", "stale entries", "valid entries dropped"]);
+    public static readonly BackplaneRun SignalR = new("signalr", "deliveries", ["missed", "repeated", "calls that failed"]);
+
     public static readonly Contender Redis = new("redis", "Redis");
     public static readonly Contender Remote = new("remote", "Akka.Remote", Redis);
     public static readonly Contender Direct = new("direct", "direct links", Redis);
@@ -16,22 +22,23 @@ internal static class CachesRun
     private const int Seconds = 2;
     private const int WarmUpSeconds = 6;
     private const int CutSteps = 100;
+    private const int MessagesPerStep = BackplaneProcess.CutMessages / CutSteps;
 
     private static readonly string[] Cases = ["awaited", "all", "delay"];
     private static readonly TimeSpan CutTime = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RepairLimit = TimeSpan.FromSeconds(30);
 
-    /// <returns>1 if one of our caches has missed an invalidation.</returns>
-    public static async Task<int> RunAsync(string[] args)
+    /// <returns>1 if one of our nodes has missed a message.</returns>
+    public async Task<int> RunAsync(string[] args)
     {
         if (!CountArgument.TryRead(args, DefaultRounds, max: 100, out var rounds) || RedisServer.Program is null)
         {
-            await Console.Error.WriteLineAsync("caches [ROUNDS] takes 1 to 100 rounds, and needs redis-server on the PATH.");
+            await Console.Error.WriteLineAsync($"{Name} [ROUNDS] takes 1 to 100 rounds, and needs redis-server on the PATH.");
             return 2;
         }
 
         var isComplete = await MeasureAsync(rounds);
-        Console.WriteLine(Table.Line(["after a cut of 10 s", "missed", "stale entries", "valid entries dropped", "last repair after, s"]));
+        Console.WriteLine(Table.Line(["after a cut of 10 s", .. CutColumns, "last repair after, s"]));
         Console.WriteLine("|---|--:|--:|--:|--:|");
         await CutAsync(Redis);
 
@@ -39,10 +46,10 @@ internal static class CachesRun
         return await CutAsync(Remote) && isComplete ? 0 : 1;
     }
 
-    private static async Task<bool> MeasureAsync(int rounds)
+    private async Task<bool> MeasureAsync(int rounds)
     {
-        var (rates, delays) = (new Table("invalidations a second", moreIsBetter: true), new Table("latency, ms"));
-        var fleets = Systems.Select(system => new CacheFleet(system)).ToList();
+        var (rates, delays) = (new Table($"{Unit} a second", moreIsBetter: true), new Table("latency, ms"));
+        var fleets = Systems.Select(system => new BackplaneFleet(Name, system)).ToList();
         var isComplete = true;
         try
         {
@@ -70,7 +77,7 @@ internal static class CachesRun
 
                     if (times is [])
                     {
-                        rates.Add(load == "all" ? "all nodes remove" : "one node removes", fleet.System, RateOf(published));
+                        rates.Add(load == "all" ? "all nodes send" : "one node sends", fleet.System, RateOf(published));
                         continue;
                     }
 
@@ -91,35 +98,35 @@ internal static class CachesRun
     private static double RateOf(Published[] published) => published.Sum(each => each.Received.Sum())
         / Stopwatch.GetElapsedTime(published.Min(each => each.Began), published.Max(each => each.Ended)).TotalSeconds;
 
-    /// <summary>Cuts one node off while all nodes remove entries, and prints a row. Returns whether all have arrived.</summary>
-    private static async Task<bool> CutAsync(Contender system)
+    /// <summary>Cuts one node off while all nodes send, and prints a row. Returns whether all have arrived.</summary>
+    private async Task<bool> CutAsync(Contender system)
     {
         await using var wires = new Wires();
-        using var fleet = new CacheFleet(system);
+        using var fleet = new BackplaneFleet(Name, system);
         await fleet.StartAsync(wires);
-        await fleet.AskAllAsync<object?>("fill");
+        await fleet.AskAllAsync<object?>("before-cut");
 
         var mend = wires.Cut();
         using var steps = new PeriodicTimer(CutTime / CutSteps);
         for (var step = 0; step < CutSteps; step++)
         {
-            await fleet.AskAllAsync<object?>($"remove {step * CacheProcess.CutKeys / CutSteps} {CacheProcess.CutKeys / CutSteps}");
+            await fleet.AskAllAsync<object?>($"in-cut {step * MessagesPerStep} {MessagesPerStep}");
             await steps.WaitForNextTickAsync();
         }
 
         mend(false);
         var (since, missed, repairedAfter) = (Stopwatch.StartNew(), int.MaxValue, TimeSpan.Zero);
-        Staleness[] caches;
+        int[] counts;
         do
         {
             await steps.WaitForNextTickAsync();
-            caches = await fleet.AskAllAsync<Staleness>("staleness");
-            if (caches.Sum(each => each.Missed) is var now && now < missed)
-                (missed, repairedAfter) = (now, since.Elapsed);
+            var nodes = await fleet.AskAllAsync<int[]>("after-cut");
+            counts = [.. CutColumns.Select((_, column) => nodes.Sum(node => node[column]))];
+            if (counts[0] < missed)
+                (missed, repairedAfter) = (counts[0], since.Elapsed);
         }
         while (missed > 0 && since.Elapsed < RepairLimit);
 
-        int[] counts = [missed, caches.Sum(each => each.Stale), caches.Sum(each => each.Dropped)];
         var cells = counts.Select(count => FormattableString.Invariant($"{count:#,0}"));
         Console.WriteLine(Table.Line([system.Title, .. cells, Table.Cell(repairedAfter.TotalSeconds)]));
         return counts is [0, 0, _];

@@ -1,10 +1,10 @@
 using HyperToken.Benchmarks.CutOff;
 using HyperToken.Benchmarks.Publishing;
 
-namespace HyperToken.Benchmarks.Caches;
+namespace HyperToken.Benchmarks.Backplanes;
 
-/// <summary>The processes of one system: three caches, and the server if it is Redis.</summary>
-internal sealed class CacheFleet(Contender system) : IDisposable
+/// <summary>The processes of one system: three nodes, and the server if it is Redis.</summary>
+internal sealed class BackplaneFleet(string benchmark, Contender system) : IDisposable
 {
     public const int Nodes = 3;
 
@@ -20,11 +20,11 @@ internal sealed class CacheFleet(Contender system) : IDisposable
     public async Task StartAsync(Wires? wires)
     {
         var first = wires?.Add() ?? WirePorts.Direct();
-        if (system == CachesRun.Redis)
+        if (system == BackplaneRun.Redis)
             _server = await RedisServer.StartAsync(first.Inside);
 
         for (var node = 0; node < Nodes; node++)
-            _nodes.Add(new ChildProcess([CacheProcess.Verb, system.Name, $"{node}", _boardFile], Fleet.RuntimeDefaults));
+            _nodes.Add(new ChildProcess([BackplaneProcess.Verb, benchmark, system.Name, $"{node}", _boardFile], Fleet.RuntimeDefaults));
 
         for (var node = 0; node < Nodes; node++)
         {

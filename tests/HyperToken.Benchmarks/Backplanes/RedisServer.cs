@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using HyperToken.Benchmarks.Publishing;
 
-namespace HyperToken.Benchmarks.Caches;
+namespace HyperToken.Benchmarks.Backplanes;
 
 /// <summary>One Redis server on loopback, with default settings but for its snapshots.</summary>
 internal sealed class RedisServer : IDisposable

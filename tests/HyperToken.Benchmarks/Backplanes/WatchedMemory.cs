@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Caching.Memory;
 
-namespace HyperToken.Benchmarks.Caches;
+namespace HyperToken.Benchmarks.Backplanes;
 
 /// <summary>A first level that reports its removals. FusionCache's own events would start a task for each.</summary>
 internal sealed class WatchedMemory(Action<string> removed) : IMemoryCache

@@ -1,0 +1,88 @@
+using Microsoft.AspNetCore.SignalR;
+using Microsoft.AspNetCore.SignalR.Protocol;
+using Microsoft.Extensions.Logging;
+
+namespace HyperToken.SignalR;
+
+/// <summary>Does what other nodes ask of a hub. It never waits, because one slow client would hold up all others.</summary>
+internal sealed class EnvelopeHandler(Backplane backplane, ClientTable clients, OpenCalls calls, IHubProtocol[] protocols, ILogger log)
+{
+    public const string Disconnected = "Connection disconnected.";
+
+    private long _unreadable;
+
+    public void Handle(object message)
+    {
+        try
+        {
+            Handle(Envelope.Read(message as byte[] ?? throw new FormatException($"The message is a {message.GetType()}.")));
+        }
+        catch (Exception failure)
+        {
+            // Only the 1st, 2nd, 4th and so on are logged, so that a faulty node cannot flood the log.
+            HubMetrics.Unreadable.Add(1);
+            if (long.IsPow2(++_unreadable))
+                log.LogWarning(failure, "A message from another node is unreadable, and is dropped ({Count} so far)", _unreadable);
+        }
+    }
+
+    private void Handle(Envelope envelope)
+    {
+        switch (envelope.Kind)
+        {
+            case EnvelopeKind.Send:
+                _ = clients.WriteAsync(envelope.Target, new SerializedHubMessage(envelope.Serialized), envelope.Excluded);
+                break;
+            case EnvelopeKind.Invoke or EnvelopeKind.JoinGroup or EnvelopeKind.LeaveGroup:
+                _ = AnswerAsync(envelope);
+                break;
+            case EnvelopeKind.Answer when envelope.Serialized is [var result]:
+                calls.Find(envelope.CallId)?.Complete(result, protocols);
+                break;
+            case EnvelopeKind.Answer:
+                calls.Find(envelope.CallId)?.Complete(CompletionMessage.Empty(envelope.CallId));
+                break;
+            case EnvelopeKind.Cancel:
+                calls.Find(envelope.CallId)?.Fail("The caller has cancelled.");
+                break;
+            case EnvelopeKind.Probe:
+                break;
+            default:
+                throw new FormatException($"The message is of the unknown kind {envelope.Kind}.");
+        }
+    }
+
+    private async Task AnswerAsync(Envelope request)
+    {
+        // The caller's next probe finds that the connection is gone.
+        if (clients.Find(request.Target) is not { Connection: var connection } client)
+            return;
+
+        try
+        {
+            var answer = new Envelope(EnvelopeKind.Answer, request.ReplyTo) { CallId = request.CallId };
+            if (request.Kind == EnvelopeKind.Invoke)
+                answer = answer with { Serialized = [await InvokeAsync(request, client).ConfigureAwait(false)] };
+            else
+                await clients.ChangeGroupAsync(request.Kind, client, request.Group).ConfigureAwait(false);
+
+            await backplane.SendAsync(answer).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            // The caller would wait for as long as the connection exists.
+            log.LogWarning(failure, "Connection {ConnectionId} is closed, because a request for it has failed", connection.ConnectionId);
+            connection.Abort();
+        }
+    }
+
+    private async Task<SerializedMessage> InvokeAsync(Envelope request, Client client)
+    {
+        using var call = calls.Open(request.CallId, client.Connection.ConnectionId, typeof(RawResult));
+        await client.InvokeAsync(new SerializedHubMessage(request.Serialized), call.Result, CancellationToken.None).ConfigureAwait(false);
+        call.Fail(Disconnected);
+
+        var protocol = client.Connection.Protocol;
+        return new SerializedMessage(protocol.Name, protocol.GetMessageBytes(await call.Result.ConfigureAwait(false)));
+    }
+}

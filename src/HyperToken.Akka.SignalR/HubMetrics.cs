@@ -1,0 +1,15 @@
+using System.Diagnostics.Metrics;
+
+namespace HyperToken.SignalR;
+
+/// <summary>The instruments of the backplane. <c>AddMeter("HyperToken")</c> exports them with the others.</summary>
+internal static class HubMetrics
+{
+    private static readonly Meter Meter = new("HyperToken");
+
+    public static Counter<long> SlowClients { get; } =
+        Meter.CreateCounter<long>("hypertoken.signalr.slow_clients", "{connection}", "Connections that were closed for being too slow.");
+
+    public static Counter<long> Unreadable { get; } =
+        Meter.CreateCounter<long>("hypertoken.signalr.unreadable", "{message}", "Messages from other nodes that a hub could not read.");
+}

@@ -1,0 +1,136 @@
+using Microsoft.AspNetCore.SignalR;
+using Microsoft.AspNetCore.SignalR.Protocol;
+using Microsoft.Extensions.Logging;
+
+namespace HyperToken.SignalR;
+
+/// <summary>One hub on one node. It serves its own connections directly, and reaches the others through the backplane.</summary>
+internal sealed class HubNode : IDisposable
+{
+    /// <summary>How often a request checks that its connection still exists. A node that has crashed never answers.</summary>
+    private static readonly TimeSpan ProbeEvery = TimeSpan.FromSeconds(2);
+
+    private readonly Backplane _backplane;
+    private readonly IHubProtocol[] _protocols;
+    private readonly ILogger _log;
+    private readonly ClientTable _clients;
+    private readonly string _self = Target.NewNode();
+    private readonly Task _hearsAnswers;
+
+    public HubNode(Backplane backplane, IHubProtocol[] protocols, ILogger log)
+    {
+        (_backplane, _protocols, _log, _clients) = (backplane, protocols, log, new ClientTable(backplane));
+        backplane.Start(new EnvelopeHandler(backplane, _clients, Calls, protocols, log).Handle);
+        _hearsAnswers = backplane.RegisterAsync(_self);
+    }
+
+    public OpenCalls Calls { get; } = new();
+
+    public Task ConnectAsync(HubConnectionContext connection) => _clients.AddAsync(new Client(connection, _log));
+
+    public Task DisconnectAsync(HubConnectionContext connection) =>
+        _clients.Find(Target.Connection(connection.ConnectionId)) is { } client ? _clients.RemoveAsync(client) : Task.CompletedTask;
+
+    /// <summary>The task ends when this node's connections have taken the message, and it is on its way to the others.</summary>
+    public Task SendAsync(string[] targets, string method, object?[] args, IReadOnlyList<string> excluded, CancellationToken cancellation)
+    {
+        if (cancellation.IsCancellationRequested)
+            return Task.FromCanceled(cancellation);
+
+        var message = new SerializedHubMessage(new InvocationMessage(method, args));
+        SerializedMessage[]? serialized = null;
+        List<Task> steps = [];
+        foreach (var target in targets)
+        {
+            if (!Target.IsConnection(target) || _clients.Find(target) is null)
+            {
+                serialized ??= Serialize(message);
+                steps.Add(_backplane.SendAsync(new Envelope(EnvelopeKind.Send, target) { Excluded = excluded, Serialized = serialized }));
+            }
+
+            steps.Add(_clients.WriteAsync(target, message, excluded));
+        }
+
+        return Task.WhenAll(steps).WaitAsync(cancellation);
+    }
+
+    /// <summary>A connection that does not exist is no error, as in SignalR without a backplane.</summary>
+    public async Task ChangeGroupAsync(EnvelopeKind change, string connectionId, string group, CancellationToken cancellation)
+    {
+        var target = Target.Connection(connectionId);
+        if (_clients.Find(target) is { } client)
+        {
+            await _clients.ChangeGroupAsync(change, client, group).WaitAsync(cancellation).ConfigureAwait(false);
+            return;
+        }
+
+        using var call = Calls.Open(OpenCalls.NewId(), connectionId, typeof(object));
+        await RequestAsync(new Envelope(change, target) { Group = group }, call, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>The exceptions and their texts are those of SignalR with its backplane for Redis.</summary>
+    public async Task<T> InvokeAsync<T>(string connectionId, string method, object?[] args, CancellationToken cancellation)
+    {
+        var target = Target.Connection(connectionId);
+        using var call = Calls.Open(OpenCalls.NewId(), connectionId, typeof(T));
+        var (message, client) = (new SerializedHubMessage(new InvocationMessage(call.Id, method, args)), _clients.Find(target));
+        try
+        {
+            if (client is null)
+                await InvokeElsewhereAsync(target, message, call, cancellation).ConfigureAwait(false);
+            else if (!await client.InvokeAsync(message, call.Result, cancellation).ConfigureAwait(false))
+                throw new IOException($"Connection '{connectionId}' disconnected.");
+        }
+        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        {
+            call.Fail("Invocation canceled by the server.");
+        }
+
+        var result = await call.Result.ConfigureAwait(false);
+        return result.HasResult ? (T)result.Result! : throw new HubException(result.Error);
+    }
+
+    public void Dispose() => _backplane.Dispose();
+
+    private async Task InvokeElsewhereAsync(
+        string target, SerializedHubMessage message, OpenCalls.Call call, CancellationToken cancellation)
+    {
+        var request = new Envelope(EnvelopeKind.Invoke, target) { Serialized = Serialize(message) };
+        if (!await RequestAsync(request, call, cancellation).ConfigureAwait(false))
+            throw new IOException($"Connection '{call.ConnectionId}' does not exist.");
+
+        call.Fail(EnvelopeHandler.Disconnected);
+    }
+
+    /// <summary>Waits until a request is answered, or its connection is gone. Returns false if no node has had the connection.</summary>
+    private async Task<bool> RequestAsync(Envelope request, OpenCalls.Call call, CancellationToken cancellation)
+    {
+        await _hearsAnswers.WaitAsync(cancellation).ConfigureAwait(false);
+        try
+        {
+            var sent = _backplane.TrySendAsync(request with { CallId = call.Id, ReplyTo = _self });
+            if (!await sent.WaitAsync(cancellation).ConfigureAwait(false))
+                return false;
+
+            var probe = new Envelope(EnvelopeKind.Probe, request.Target);
+            do
+            {
+                await ((Task)call.Result).WaitAsync(ProbeEvery, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                cancellation.ThrowIfCancellationRequested();
+            }
+            while (!call.Result.IsCompleted && await _backplane.TrySendAsync(probe).WaitAsync(cancellation).ConfigureAwait(false));
+
+            return true;
+        }
+        catch (OperationCanceledException) when (request.Kind == EnvelopeKind.Invoke)
+        {
+            // If this fails, the other node keeps the call until the client answers or disconnects.
+            _ = _backplane.SendAsync(new Envelope(EnvelopeKind.Cancel, request.Target) { CallId = call.Id });
+            throw;
+        }
+    }
+
+    /// <summary>The message keeps these bytes, so this node's connections need no second serialization.</summary>
+    private SerializedMessage[] Serialize(SerializedHubMessage message) =>
+        Array.ConvertAll(_protocols, protocol => new SerializedMessage(protocol.Name, message.GetSerializedMessage(protocol)));
+}

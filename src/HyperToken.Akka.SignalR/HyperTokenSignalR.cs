@@ -1,0 +1,19 @@
+using Microsoft.AspNetCore.SignalR;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace HyperToken.SignalR;
+
+/// <summary>Connects the SignalR hubs of an Akka cluster.</summary>
+public static class HyperTokenSignalR
+{
+    /// <summary>
+    /// Lets every hub reach its clients, groups and users on all nodes. A node that was cut off gets the messages that it has missed.
+    /// </summary>
+    /// <param name="builder">SignalR. Its services also need <c>AddAkka</c> and <c>AddHyperToken</c>, before or after this call.</param>
+    public static ISignalRServerBuilder AddHyperToken(this ISignalRServerBuilder builder)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        builder.Services.AddSingleton(typeof(HubLifetimeManager<>), typeof(ClusterLifetimeManager<>));
+        return builder;
+    }
+}

@@ -1,0 +1,17 @@
+using ZiggyCreatures.Caching.Fusion;
+
+namespace Auction;
+
+/// <summary>Keeps the list of lots in this node's cache.</summary>
+internal sealed class Catalog(IFusionCache cache, Database database)
+{
+    private const string Key = "lots";
+
+    /// <summary>Each node loads its own copy, and that must not invalidate the copies of the others.</summary>
+    private static readonly FusionCacheEntryOptions OwnCopy = new(TimeSpan.FromHours(1)) { SkipBackplaneNotifications = true };
+
+    public ValueTask<Listing> ReadAsync() => cache.GetOrSetAsync(Key, _ => Task.FromResult(database.List()), OwnCopy);
+
+    /// <summary>Removes the list from the caches of all nodes.</summary>
+    public ValueTask InvalidateAsync() => cache.RemoveAsync(Key);
+}

@@ -1,0 +1,37 @@
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Remote;
+using Akka.Remote.Transport;
+using HyperToken.Clustering;
+
+namespace HyperToken.Tests.Shared;
+
+/// <summary>The settings and the faults of a cluster's node that runs in the process of a test.</summary>
+internal static class TestNode
+{
+    /// <summary>No member is downed, and none is unreachable on a busy machine, unless a test says otherwise.</summary>
+    public const string Config = $$"""
+        akka {
+          loglevel = OFF
+          stdout-loglevel = OFF
+          actor.provider = cluster
+          coordinated-shutdown.run-by-actor-system-terminate = off
+          remote.dot-netty.tcp { hostname = 127.0.0.1, port = 0, applied-adapters = [trttl] }
+          cluster { gossip-interval = 100 ms, leader-actions-interval = 100 ms, downing-provider-class = "" }
+          cluster.failure-detector.acceptable-heartbeat-pause = 3 m
+        }
+        {{LongTimeouts.Handshake}}
+        """;
+
+    public static Task ThrottleAsync(ActorSystem node, ActorSystem other, ThrottleMode mode) =>
+        ((IRemoteActorRefProvider)((ExtendedActorSystem)node).Provider).Transport
+            .ManagementCommand(new SetThrottle(Cluster.Get(other).SelfAddress, ThrottleTransportAdapter.Direction.Both, mode))
+            .WaitAsync(Patience.Limit);
+
+    /// <summary>Ends a node as a crash would. Leaving in order takes seconds.</summary>
+    public static async Task KillAsync(ActorSystem node)
+    {
+        await ClusterPeer.Of(node).Peer.KillAsync();
+        await node.Terminate().WaitAsync(Patience.Limit);
+    }
+}
