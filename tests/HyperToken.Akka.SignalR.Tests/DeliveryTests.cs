@@ -114,6 +114,7 @@ public sealed class DeliveryTests(ThreeNodes cluster) : ClusterTests(cluster)
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_client_that_reads_nothing_should_be_closed_and_hold_up_no_other()
     {
         var visitor = await ConnectAsync(1);

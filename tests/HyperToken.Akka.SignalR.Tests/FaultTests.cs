@@ -20,13 +20,14 @@ public sealed class FaultTests : IAsyncLifetime
     [Fact]
     public async Task Clients_on_both_sides_of_a_cut_should_get_what_they_missed_once_and_in_order()
     {
+        _nodes = await HubHost.StartAsync(2);
         await using var atA = await Visitor.ConnectAsync(A);
         await using var atB = await Visitor.ConnectAsync(B);
         await TestNode.ThrottleAsync(A.System, B.System, Blackhole.Instance);
         var joined = A.Groups.AddToGroupAsync(atB.Id, "later");
         await Task.WhenAll(SendNumbersAsync(A.Clients.Client(atB.Id)), SendNumbersAsync(B.Clients.AllExcept(atB.Id)));
 
-        // This waits until the node has given up on the other one's word, which takes seconds.
+        // Connecting waits until the other node counts as silent, so the cut lasts for seconds.
         await using var newcomer = await Visitor.ConnectAsync(A);
         Assert.False(joined.IsCompleted);
         await TestNode.ThrottleAsync(A.System, B.System, Unthrottled.Instance);
@@ -41,6 +42,7 @@ public sealed class FaultTests : IAsyncLifetime
     [Fact]
     public async Task A_call_should_fail_when_the_cluster_has_removed_the_node_of_its_client()
     {
+        _nodes = await HubHost.StartAsync(2, Detects);
         await using var client = await PipeClient.ConnectAsync(B);
         var call = A.Clients.Client(client.Id).InvokeAsync<int>("ask", default);
         await client.ReadInvocationIdAsync();
@@ -55,6 +57,7 @@ public sealed class FaultTests : IAsyncLifetime
     [Fact]
     public async Task A_node_that_stops_in_order_should_deliver_its_last_messages()
     {
+        _nodes = await HubHost.StartAsync(2);
         await using var visitor = await Visitor.ConnectAsync(A);
 
         await SendNumbersAsync(B.Clients.All);
@@ -64,7 +67,7 @@ public sealed class FaultTests : IAsyncLifetime
             Assert.Equal(number, await visitor.NextAsync());
     }
 
-    public async Task InitializeAsync() => _nodes = await HubHost.StartAsync(2, Detects);
+    public Task InitializeAsync() => Task.CompletedTask;
 
     public Task DisposeAsync() => Task.WhenAll(_nodes.Select(node => node.DisposeAsync().AsTask()));
 

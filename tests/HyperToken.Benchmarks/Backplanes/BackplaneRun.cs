@@ -23,6 +23,7 @@ internal sealed record BackplaneRun(string Name, string Unit, string[] CutColumn
     private const int WarmUpSeconds = 6;
     private const int CutSteps = 100;
     private const int MessagesPerStep = BackplaneProcess.CutMessages / CutSteps;
+    private const int CrossingMessages = 2 * (BackplaneFleet.Nodes - 1) * BackplaneProcess.CutMessages;
 
     private static readonly string[] Cases = ["awaited", "all", "delay"];
     private static readonly TimeSpan CutTime = TimeSpan.FromSeconds(10);
@@ -115,7 +116,7 @@ internal sealed record BackplaneRun(string Name, string Unit, string[] CutColumn
         }
 
         mend(false);
-        var (since, missed, repairedAfter) = (Stopwatch.StartNew(), int.MaxValue, TimeSpan.Zero);
+        var (since, missed, repairedAfter) = (Stopwatch.StartNew(), CrossingMessages, (TimeSpan?)null);
         int[] counts;
         do
         {
@@ -128,7 +129,7 @@ internal sealed record BackplaneRun(string Name, string Unit, string[] CutColumn
         while (missed > 0 && since.Elapsed < RepairLimit);
 
         var cells = counts.Select(count => FormattableString.Invariant($"{count:#,0}"));
-        Console.WriteLine(Table.Line([system.Title, .. cells, Table.Cell(repairedAfter.TotalSeconds)]));
+        Console.WriteLine(Table.Line([system.Title, .. cells, repairedAfter is { } time ? Table.Cell(time.TotalSeconds) : "–"]));
         return counts is [0, 0, _];
     }
 }
