@@ -9,7 +9,7 @@ public sealed class BrowserFactAttribute : FactAttribute
     internal static bool IsRequired { get; } = Environment.GetEnvironmentVariable("HYPERTOKEN_REQUIRE_BROWSER") == "1";
 
     /// <summary>The folder <c>node_modules</c> of <c>tests/browser</c>, if an environment variable names it.</summary>
-    internal static string? NodePackages { get; } = Environment.GetEnvironmentVariable("HYPERTOKEN_NODE_MODULES");
+    internal static string? NodePackages { get; } = Environment.GetEnvironmentVariable("BROWSER_TEST_PACKAGES");
 
     /// <summary>Whether the test needs <see cref="NodePackages"/>, too.</summary>
     public bool NeedsNodePackages
@@ -19,7 +19,7 @@ public sealed class BrowserFactAttribute : FactAttribute
         {
             field = value;
             if (value && !IsRequired && NodePackages is null)
-                Skip ??= "HYPERTOKEN_NODE_MODULES does not name the packages of tests/browser";
+                Skip ??= "BROWSER_TEST_PACKAGES does not name the packages of tests/browser";
         }
     }
 
