@@ -37,6 +37,11 @@ internal static class Settings
             akka.remote.dot-netty.tcp { hostname = "{{settings["cluster-listen"] ?? host}}", public-hostname = "{{host}}", port = {{port}} }
             akka.cluster.seed-nodes = {{JsonSerializer.Serialize(seeds.Select(seed => $"akka.tcp://shop@{seed}"))}}
             akka.cluster.seed-node-timeout = {{seedTimeout}}
+
+            # A restarted node and its cluster dial each other at once. If they share connections, one side may then write to a
+            # connection that the other no longer reads (akka/akka-core #24393). A node that stays out all the same starts again.
+            akka.remote.use-passive-connections = off
+            akka.cluster.shutdown-after-unsuccessful-join-seed-nodes = 2 m
             """;
     }
 }
