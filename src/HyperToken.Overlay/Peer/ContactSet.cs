@@ -70,9 +70,6 @@ internal sealed class ContactSet : ILinkedContacts
         Count--;
     }
 
-    /// <summary>Returns the slot at which the search for an id begins, so that the simulator can prefetch it.</summary>
-    public ref readonly Contact? FirstSlotOf(in PeerId id) => ref _slots[SlotOf(id)];
-
     public IEnumerator<Contact> GetEnumerator() => _slots.OfType<Contact>().GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();

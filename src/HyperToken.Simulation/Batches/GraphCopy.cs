@@ -14,7 +14,7 @@ internal sealed class GraphCopy
     // The objects by number. Those that a copy replaces come first, and then the root.
     private readonly List<object> _originals = [];
     private readonly int _root;
-    private readonly List<int> _instances = [], _arrays = [];
+    private readonly List<int> _cloned = [];
     private readonly List<(int Number, int Target)> _delegates = [];
 
     // The objects that hold references, and in the same order the number of the object that each reference leads to.
@@ -37,9 +37,7 @@ internal sealed class GraphCopy
         ArgumentOutOfRangeException.ThrowIfNotEqual(replacements.Length, _root);
         var copies = new object[_originals.Count];
         replacements.CopyTo(copies, 0);
-
-        // Arrays come later, so that the components of a peer lie side by side, where LookAhead expects them.
-        foreach (var number in _instances.Concat(_arrays))
+        foreach (var number in _cloned)
             copies[number] = ShallowCopyOf(_originals[number]);
         foreach (var (number, target) in _delegates)
             copies[number] = Delegate.CreateDelegate(_originals[number].GetType(), copies[target], ((Delegate)_originals[number]).Method);
@@ -94,7 +92,7 @@ internal sealed class GraphCopy
                 return number;
 
             number = Add(original);
-            (original is Array ? _graph._arrays : _graph._instances).Add(number);
+            _graph._cloned.Add(number);
             if (layout.VisitAll is not null)
                 _open.Push((number, layout.VisitAll));
 

@@ -84,10 +84,7 @@ internal sealed class Worker
         {
             var peer = _peers[_order[first].Receiver];
             for (; first < _order.Count && _order[first].Receiver == peer.Index; first++)
-            {
-                LookAhead.After(first, _order, _peers);
                 Hand(peer, _order[first]);
-            }
 
             RunTimers(peer, end);
             peer.ScheduleTimer(end);

@@ -123,9 +123,6 @@ internal sealed partial class SimulatedPeer : IPeerOutput
         return true;
     }
 
-    /// <summary>Returns the contact record with which a frame was sent.</summary>
-    public Contact SenderOf(in SimulatedEvent item) => (item.IsFromLeaf ? _world.LeafContacts : _world.Contacts)[item.Sender];
-
     /// <summary>Runs the timers that are due.</summary>
     public void Advance(Instant now)
     {
@@ -319,7 +316,7 @@ internal sealed partial class SimulatedPeer : IPeerOutput
 
     private void OnFrame(in SimulatedEvent item, Frame frame)
     {
-        var from = SenderOf(item);
+        var from = (item.IsFromLeaf ? _world.LeafContacts : _world.Contacts)[item.Sender];
         _worker.Traffic.CountReceived(frame);
         _links?.Used(from.Id, item.Time);
         if (item.OpensLink)
