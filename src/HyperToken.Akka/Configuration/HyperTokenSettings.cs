@@ -215,16 +215,16 @@ public sealed record HyperTokenSettings
 
     private static KademliaSettings ReadKademlia(SettingsReader reader)
     {
-        var k = reader.Int("k", 1, 255);
+        var settings = KademliaSettings.Of(reader.IntOrDefault("k", 1, 255), reader.IntOrDefault("alpha", 1, 32));
         var queryTimeout = reader.Duration("query-timeout", TimeSpan.FromMilliseconds(1), TimeSpan.FromMinutes(1));
-        return new KademliaSettings(k, reader.Int("alpha", 1, 32))
+        return settings with
         {
             ReplacementCacheSize = reader.Int("replacement-cache", 0, 255),
             DormantSize = reader.Int("dormant", 0, 1000),
             MaxFailures = reader.Int("max-failures", 1, 255),
             QueryTimeout = queryTimeout,
             QueryGiveUp = reader.Duration("query-give-up", queryTimeout, TimeSpan.FromMinutes(5)),
-            MaxQueries = reader.Int("max-queries", k, 100_000),
+            MaxQueries = reader.Int("max-queries", settings.K, 100_000),
             Paths = reader.Int("paths", 1, 20),
             MaxPerNetworkInBucket = reader.Int("max-per-network-in-bucket", 1, 255),
             MaxPerNetwork = reader.Int("max-per-network", 1, 65_280),
@@ -304,7 +304,7 @@ public sealed record HyperTokenSettings
     {
         MaxWaiting = reader.Int("max-waiting", 0, 1_000_000),
         MaxWait = reader.Duration("max-wait", TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1)),
-        ChosenUnacknowledged = reader.Int("max-unacknowledged", 1, 1_000_000, byDefault: 0) is > 0 and var limit ? limit : null,
+        ChosenUnacknowledged = reader.IntOrDefault("max-unacknowledged", 1, 1_000_000),
         LeaveWait = reader.Duration("leave-wait", TimeSpan.Zero, TimeSpan.FromMinutes(5)),
     };
 }

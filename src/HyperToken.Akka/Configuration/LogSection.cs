@@ -13,7 +13,7 @@ internal static class LogSection
         KeepBytes = reader.LongSize("keep-bytes", 1 << 20, 1L << 44),
         Sync = reader.Flag("sync"),
         NodeName = reader.Text("node-name", LogFrame.MaxNameLength),
-        MaxUnconfirmed = reader.Int("max-unconfirmed", 1, 100_000, byDefault: 0) is > 0 and var limit ? limit : null,
+        MaxUnconfirmed = reader.IntOrDefault("max-unconfirmed", 1, 100_000),
         ConfirmTimeout = reader.Duration("confirm-timeout", TimeSpan.FromMilliseconds(100), TimeSpan.FromDays(1)),
         GapTimeout = reader.Duration("gap-timeout", TimeSpan.FromMilliseconds(100), TimeSpan.FromDays(1)),
         ReplayBytesPerSecond = reader.Size("replay-rate", 256 << 10, 1 << 30),

@@ -35,6 +35,9 @@ internal sealed class SettingsReader
     /// <summary>A number, or what the word <c>default</c> stands for.</summary>
     public int Int(string name, int min, int max, int byDefault) => IsDefault(name) ? byDefault : Int(name, min, max);
 
+    /// <summary>A number, or null for the word <c>default</c>.</summary>
+    public int? IntOrDefault(string name, int min, int max) => IsDefault(name) ? null : Int(name, min, max);
+
     /// <summary>A duration, or what the word <c>default</c> stands for.</summary>
     public TimeSpan Duration(string name, TimeSpan min, TimeSpan max, TimeSpan byDefault) =>
         IsDefault(name) ? byDefault : Duration(name, min, max);

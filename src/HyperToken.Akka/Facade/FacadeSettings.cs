@@ -44,8 +44,8 @@ internal sealed class FacadeSettings
     private void Lay(KademliaConfig options)
     {
         const string group = nameof(RoutedPeerManagerOptions.KademliaConfig);
-        Lay("kademlia.k", $"{group}.{nameof(options.K)}", Text(options.K));
-        Lay("kademlia.alpha", $"{group}.{nameof(options.Alpha)}", Text(options.Alpha));
+        Lay("kademlia.k", $"{group}.{nameof(options.K)}", Text(options.ChosenK));
+        Lay("kademlia.alpha", $"{group}.{nameof(options.Alpha)}", Text(options.ChosenAlpha));
         Lay("kademlia.bucket-refresh", $"{group}.{nameof(options.BucketRefreshInterval)}", Text(options.BucketRefreshInterval));
         Lay("kademlia.replacement-cache", $"{group}.{nameof(options.ReplacementCacheSize)}", Text(options.ReplacementCacheSize));
     }
@@ -80,7 +80,7 @@ internal sealed class FacadeSettings
         _hocon.AppendLine(CultureInfo.InvariantCulture, $"{path} = \"{value}\"");
     }
 
-    private static string Text(IFormattable number) => number.ToString(null, CultureInfo.InvariantCulture);
+    private static string Text(IFormattable? number) => number?.ToString(null, CultureInfo.InvariantCulture) ?? "default";
 
     /// <summary>Writes a duration as a decimal number, because HOCON durations have no exponents.</summary>
     private static string Text(TimeSpan span) => $"{Text((decimal)span.Ticks / TimeSpan.TicksPerMillisecond)} ms";

@@ -7,15 +7,19 @@ public sealed record KademliaConfig
 {
     private static readonly KademliaSettings Defaults = new();
 
-    /// <summary>How many contacts a bucket holds and a lookup returns: 1 to 255, default 20.</summary>
-    public int K { get; init; } = Defaults.K;
+    /// <summary>How many contacts a bucket holds and a lookup returns: 1 to 255, default 20. Unless it is set, lookups adapt it.</summary>
+    public int K { get => ChosenK ?? Defaults.K; init => ChosenK = value; }
 
-    /// <summary>How many queries a lookup has under way at once: 1 to 32, default 3.</summary>
-    public int Alpha { get; init; } = Defaults.Alpha;
+    /// <summary>How many queries a lookup has under way at once: 1 to 32, default 3. Unless it is set, lookups adapt it.</summary>
+    public int Alpha { get => ChosenAlpha ?? Defaults.Alpha; init => ChosenAlpha = value; }
 
     /// <summary>How long a bucket may go unused before the peer refreshes it: 1 s to 7 d, default 1 h.</summary>
     public TimeSpan BucketRefreshInterval { get; init; } = Defaults.BucketRefresh;
 
     /// <summary>How many new contacts may wait for a place in a full bucket: 0 to 255, default 8.</summary>
     public int ReplacementCacheSize { get; init; } = Defaults.ReplacementCacheSize;
+
+    internal int? ChosenK { get; private init; }
+
+    internal int? ChosenAlpha { get; private init; }
 }

@@ -10,6 +10,22 @@ namespace HyperToken.Overlay.Kademlia;
 /// <param name="Alpha">The number of queries that a lookup keeps in flight: 1 to 32, 3 by default.</param>
 public sealed record KademliaSettings(int K = 20, int Alpha = 3)
 {
+    /// <summary>Creates the default settings. Lookups raise k and α while queries fail, except for the one that is set.</summary>
+    public KademliaSettings()
+        : this(K: 20) => (AdaptsK, AdaptsAlpha) = (true, true);
+
+    /// <summary>The size of a bucket and of a lookup's result: 1 to 255, 20 by default. A value that is set is fixed.</summary>
+    public int K { get; init => (field, AdaptsK) = (value, false); } = K;
+
+    /// <summary>The number of queries that a lookup keeps in flight: 1 to 32, 3 by default. A value that is set is fixed.</summary>
+    public int Alpha { get; init => (field, AdaptsAlpha) = (value, false); } = Alpha;
+
+    /// <summary>Whether lookups query more than the <see cref="K"/> closest contacts while queries fail.</summary>
+    internal bool AdaptsK { get; private init; }
+
+    /// <summary>Whether lookups keep more than <see cref="Alpha"/> queries in flight while queries fail.</summary>
+    internal bool AdaptsAlpha { get; private init; }
+
     /// <summary>The size of a bucket's replacement cache, 0 to 255.</summary>
     public int ReplacementCacheSize { get; init; } = 8;
 
@@ -107,4 +123,11 @@ public sealed record KademliaSettings(int K = 20, int Alpha = 3)
 
     /// <summary>The maximum number of contacts in a routing table.</summary>
     public int MaxContacts => PeerId.Bits * K;
+
+    /// <summary>Returns the default settings with the k and α that a user has set, if any.</summary>
+    internal static KademliaSettings Of(int? k, int? alpha)
+    {
+        var usual = new KademliaSettings();
+        return new KademliaSettings(k ?? usual.K, alpha ?? usual.Alpha) { AdaptsK = k is null, AdaptsAlpha = alpha is null };
+    }
 }

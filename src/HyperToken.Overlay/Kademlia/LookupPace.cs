@@ -15,6 +15,9 @@ internal sealed record LookupPace(TimeSpan Repeat, TimeSpan GiveUp, ulong Radius
     /// <summary>Whether the lookup waits for the last silent contact. Otherwise three quarters of the closest contacts are enough.</summary>
     public bool NeedsEverybody { get; init; } = true;
 
+    /// <summary>The number of contacts to query beyond the closest ones, because as many will probably fail.</summary>
+    public int Spares { get; init; }
+
     /// <summary>Answers take a little longer than the average round trip.</summary>
     private const double Margin = 1.25;
 

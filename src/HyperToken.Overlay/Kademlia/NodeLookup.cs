@@ -88,6 +88,8 @@ public sealed class NodeLookup
     /// </summary>
     internal int CandidateCount => _candidates.Count;
 
+    private int Spares => Pace?.Spares ?? 0;
+
     private bool IsSpent => Queries >= _settings.MaxQueries;
 
     /// <summary>
@@ -100,7 +102,7 @@ public sealed class NodeLookup
             return false;
 
         // While a contact is silent, query the next one as well: it takes the place if the silent one has failed.
-        var index = FirstOpen(static state => state == CandidateState.Heard, passesLate: Pace is { ReplacesSilent: true });
+        var index = FirstOpen(static state => state == CandidateState.Heard, passesLate: Pace is { ReplacesSilent: true }, Spares);
         if (index < 0 || _inFlight >= LimitFor(_candidates[index].Contact))
             return false;
 
@@ -215,16 +217,17 @@ public sealed class NodeLookup
     /// Returns the closest candidate that has not answered and is in a wanted state, among the first <see cref="_width"/> live ones
     /// and then among those on a path. Returns -1 if there is none.
     /// </summary>
-    private int FirstOpen(Func<CandidateState, bool> wanted, bool passesLate = false)
+    private int FirstOpen(Func<CandidateState, bool> wanted, bool passesLate = false, int spares = 0)
     {
-        var live = 0;
-        for (var i = 0; i < _candidates.Count && live < _width; i++)
+        // With spares, a contact that has not answered counts only by its chance to be alive: width ÷ (width + spares).
+        var (live, whole) = (0, _width + spares);
+        for (var i = 0; i < _candidates.Count && live < _width * whole; i++)
         {
             var state = _candidates[i].State;
             if (state == CandidateState.Failed || (passesLate && state == CandidateState.Late))
                 continue;
 
-            live++;
+            live += state == CandidateState.Answered ? whole : _width;
             if (state != CandidateState.Answered && wanted(state))
                 return i;
         }
@@ -323,7 +326,9 @@ public sealed class NodeLookup
     /// section 2.3), as do those within the pace's radius. Waiting with them would only take longer.
     /// </summary>
     private int LimitFor(Contact contact) =>
-        Pace is not null && (_isClose || Target.DistanceTo(contact.Id).Prefix < Pace.Radius) ? Math.Max(_alpha, _settings.K) : _alpha;
+        Pace is not null && (_isClose || Target.DistanceTo(contact.Id).Prefix < Pace.Radius)
+            ? Math.Max(_alpha, _settings.K + Spares)
+            : _alpha;
 
     private Contact? ClosestLive()
     {

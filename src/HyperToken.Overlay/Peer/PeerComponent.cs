@@ -199,7 +199,7 @@ public sealed partial class PeerComponent
     /// <summary>Begins a turn that may not reach any feature. Its output holds back this peer's messages until they are signed.</summary>
     private Turn QuietTurn(Instant now, IPeerOutput output) => new(_neighbours, now, _signer?.Through(output) ?? output);
 
-    /// <summary>Updates this component's view of the table, the links, the role and the strategy.</summary>
+    /// <summary>Updates this component's view of the table, the links, failures, the role and the strategy.</summary>
     private void UpdateView(PeerSignal signal, Turn turn)
     {
         switch (signal)
@@ -219,6 +219,9 @@ public sealed partial class PeerComponent
                 break;
             case SendFailed failed:
                 _strategy.Mesh?.StopWaitingFor(failed.Contact.Id);
+                break;
+            case LookupCompleted lookup:
+                _lookups.Conditions.Completed(lookup.Result);
                 break;
             case RolePublished role:
                 _neighbours.Role = role.Snapshot;

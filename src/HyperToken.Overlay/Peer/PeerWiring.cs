@@ -24,7 +24,7 @@ public static class PeerWiring
         ContactAdded or ContactEvicted => PeerPart.Peer | PeerPart.Application,
 
         LookupRequested or QueryAnswered => PeerPart.Lookups,
-        LookupCompleted { Purpose: LookupPurpose.Application } => PeerPart.Application,
+        LookupCompleted { Purpose: LookupPurpose.Application } => PeerPart.Peer | PeerPart.Application,
         LookupCompleted or LeafLocated => PeerPart.Peer,
 
         // An unreachable contact leaves the routing table, fails in running lookups, and is replaced on the path of the frame.

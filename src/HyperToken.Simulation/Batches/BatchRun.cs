@@ -169,8 +169,8 @@ internal static class JoinedNetwork
         HostileKeepers = run.HostileKeepers,
         Claims = run.HostileKeepers > 0 ? run.Claims : 0,
         Plan = run.EffectivePlan,
-        K = run.K,
-        Alpha = run.Alpha,
+        ChosenK = run.ChosenK,
+        ChosenAlpha = run.ChosenAlpha,
         Seed = run.Seed,
         Threads = run.Threads,
     };

@@ -160,14 +160,20 @@ public sealed record SimulationOptions
     /// <summary>The number of hostile peers that sit next to the key of each claim, 0 to 200. They are part of <see cref="Peers"/>.</summary>
     public int HostileKeepers { get; init; }
 
-    /// <summary>The size of a bucket and of a lookup's result, 1 to 255.</summary>
-    public int K { get; init; } = 20;
+    /// <summary>The size of a bucket and of a lookup's result, 1 to 255. Unless it is set, lookups adapt it to failures.</summary>
+    public int K { get => ChosenK ?? 20; init => ChosenK = value; }
+
+    /// <summary>The user's <see cref="K"/>, or null.</summary>
+    internal int? ChosenK { get; init; }
 
     /// <summary>The number of contacts that an epidemic broadcast is forwarded to, 1 to 255, or null for <see cref="K"/>.</summary>
     public int? FanOut { get; init; }
 
-    /// <summary>The number of queries that a lookup keeps in flight, 1 to 32.</summary>
-    public int Alpha { get; init; } = 3;
+    /// <summary>The number of queries that a lookup keeps in flight, 1 to 32. Unless it is set, lookups adapt it to failures.</summary>
+    public int Alpha { get => ChosenAlpha ?? 3; init => ChosenAlpha = value; }
+
+    /// <summary>The user's <see cref="Alpha"/>, or null.</summary>
+    internal int? ChosenAlpha { get; init; }
 
     /// <summary>The maximum number of hops of a broadcast, 1 to 255. The tree plan has its own limit.</summary>
     public int TimeToLive { get; init; } = 10;

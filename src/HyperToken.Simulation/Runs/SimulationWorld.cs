@@ -165,10 +165,8 @@ internal static class PeerSettingsOfRun
         {
             Strategy = Topologies.StrategyOf(options.Topology),
             Supernode = SupernodePreset.Quick.Settings,
-            Kademlia = Undefended(settings.Kademlia, options.Undefended) with
+            Kademlia = Undefended(KademliaSettings.Of(options.ChosenK, options.ChosenAlpha), options.Undefended) with
             {
-                K = options.K,
-                Alpha = options.Alpha,
                 ProbeInterval = settings.Kademlia.ProbeInterval * options.MaintenancePause,
                 BucketRefresh = settings.Kademlia.BucketRefresh * options.MaintenancePause,
             },

@@ -22,7 +22,11 @@ internal sealed class LookupStarter
         // A peer in a full mesh needs to know every other peer, so its maintenance asks for as many contacts as a frame can hold.
         _wantedOfMesh = settings.Strategy == RoutingStrategy.Naive ? Math.Min(settings.MaxNaiveLinks, FrameCodec.MaxContacts) : 0;
         Counters = counters;
+        Conditions = new LookupConditions(_settings);
     }
+
+    /// <summary>The failures to which lookups adapt if somebody waits for them.</summary>
+    public LookupConditions Conditions { get; }
 
     /// <summary>The peer's counters.</summary>
     public PeerCounters Counters { get; }
@@ -47,7 +51,12 @@ internal sealed class LookupStarter
         // so it asks no others while some are silent.
         var pace = purpose == LookupPurpose.Maintenance
             ? null
-            : LookupPace.Of(neighbours.Table, _settings, width) with { ReplacesSilent = region is null, NeedsEverybody = region?.NeedsEverybody ?? true };
+            : LookupPace.Of(neighbours.Table, _settings, width) with
+            {
+                ReplacesSilent = region is null,
+                NeedsEverybody = region?.NeedsEverybody ?? true,
+                Spares = region is null ? Conditions.SparesFor(width) : 0,
+            };
         return Start(purpose, target, width, seeds, output, region, pace);
     }
 
@@ -77,7 +86,8 @@ internal sealed class LookupStarter
         // Nobody waits for a bucket refresh. With one query at a time it finds as much and needs a third of the queries. Somebody waits for
         // a claim, and all of the closest contacts have to answer anyway.
         var alpha = region is not null ? Math.Max(_settings.Alpha, _settings.K)
-            : purpose == LookupPurpose.Maintenance && width < _settings.K ? 1
+            : pace is not null ? Conditions.Alpha
+            : width < _settings.K ? 1
             : _settings.Alpha;
 
         // A lookup in a hurry queries k contacts at once. If each named the whole mesh, the answers would time out on a slow connection.

@@ -42,24 +42,17 @@ internal sealed class SettingFactory(SettingGroup group)
         NumberRange range,
         Func<SimulationOptions, long?> get,
         Func<SimulationOptions, long?, SimulationOptions> set)
-        => new(
-            name,
-            (options, text) =>
-                text == None ? set(options, null)
-                : range.ReadWhole(text) is { } value ? set(options, value)
-                : null,
-            options => get(options) is { } value ? NumberText.Write(value) : None,
-            (options, text) => get(options) is not { } value || range.Contains(value) ? null : Is(text))
-        {
-            Group = group,
-            Kind = SettingKind.Number,
-            ValueName = valueName,
-            Description = description,
-            Allowed = $"a whole number from {range}, or {None}",
-            Limits = $"{range}",
-            Default = None,
-            Unset = None,
-        };
+        => OptionalWhole(name, valueName, description, range, (None, None), get, set);
+
+    /// <summary>Creates a setting for a whole number or the default.</summary>
+    public SimulationSetting WholeOrDefault(
+        string name,
+        string description,
+        NumberRange range,
+        string usual,
+        Func<SimulationOptions, long?> get,
+        Func<SimulationOptions, long?, SimulationOptions> set)
+        => OptionalWhole(name, "N", description, range, (ByDefault, usual), get, set);
 
     /// <summary>Creates the setting for the random seed, which is any 64-bit number. Several seeds make several runs.</summary>
     public SimulationSetting Seed(string name, string description) => new(
@@ -244,5 +237,32 @@ internal sealed class SettingFactory(SettingGroup group)
             Limits = allowed,
             Default = None,
             Unset = None,
+        };
+
+    private SimulationSetting OptionalWhole(
+        string name,
+        string valueName,
+        string description,
+        NumberRange range,
+        (string Word, string Meaning) unset,
+        Func<SimulationOptions, long?> get,
+        Func<SimulationOptions, long?, SimulationOptions> set)
+        => new(
+            name,
+            (options, text) =>
+                text == unset.Word ? set(options, null)
+                : range.ReadWhole(text) is { } value ? set(options, value)
+                : null,
+            options => get(options) is { } value ? NumberText.Write(value) : unset.Word,
+            (options, text) => get(options) is not { } value || range.Contains(value) ? null : Is(text))
+        {
+            Group = group,
+            Kind = SettingKind.Number,
+            ValueName = valueName,
+            Description = description,
+            Allowed = $"a whole number from {range}, or {unset.Word}",
+            Limits = $"{range}",
+            Default = unset.Meaning,
+            Unset = unset.Word,
         };
 }

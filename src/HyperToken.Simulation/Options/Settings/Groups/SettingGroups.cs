@@ -39,13 +39,20 @@ internal static class NetworkSettings
             new(0.1, 100),
             o => o.MaintenancePause,
             (o, factor) => o with { MaintenancePause = factor }),
-        make.Whole(
+        make.WholeOrDefault(
             "k",
             "Size of a bucket and of a lookup's result",
             new(1, 255),
-            o => o.K,
-            (o, n) => o with { K = (int)n }),
-        make.Whole("alpha", "Queries that a lookup keeps in flight", new(1, 32), o => o.Alpha, (o, n) => o with { Alpha = (int)n }),
+            "20, and lookups ask more peers while queries fail",
+            o => o.ChosenK,
+            (o, n) => o with { ChosenK = (int?)n }),
+        make.WholeOrDefault(
+            "alpha",
+            "Queries that a lookup keeps in flight",
+            new(1, 32),
+            "3, and more while queries fail",
+            o => o.ChosenAlpha,
+            (o, n) => o with { ChosenAlpha = (int?)n }),
     ];
 }
 

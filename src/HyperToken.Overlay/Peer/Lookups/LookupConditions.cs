@@ -1,0 +1,34 @@
+using HyperToken.Overlay.Kademlia;
+
+namespace HyperToken.Overlay.Peer;
+
+/// <summary>
+/// What a peer has lately seen of failed contacts, and the k and α that follow from it. Both grow so that a lookup can expect as many
+/// answers as in a network without failures.
+/// </summary>
+/// <remarks>
+/// Buckets and results keep their size: the tree plan concludes from a bucket with room that it knows everybody there.
+/// </remarks>
+internal sealed class LookupConditions(KademliaSettings settings)
+{
+    /// <summary>The most by which k and α are multiplied. An answer names no more than twice k contacts.</summary>
+    private const double MaxFactor = 2;
+
+    /// <summary>The past weighs as much as this many queried contacts, which is about one lookup.</summary>
+    private const double WeightOfPast = 20;
+
+    private double _failedShare;
+
+    /// <summary>The number of queries to keep in flight.</summary>
+    public int Alpha => settings.AdaptsAlpha ? Raised(settings.Alpha) : settings.Alpha;
+
+    /// <summary>Returns how many contacts a lookup queries beyond the closest <paramref name="width"/>, because some will fail.</summary>
+    public int SparesFor(int width) => settings.AdaptsK ? Raised(width) - width : 0;
+
+    public void Completed(LookupResult result)
+    {
+        _failedShare = ((WeightOfPast * _failedShare) + result.Failures) / (WeightOfPast + result.Queries - result.Repeated);
+    }
+
+    private int Raised(int usual) => (int)Math.Round(usual / Math.Max(1 - _failedShare, 1 / MaxFactor));
+}
