@@ -96,6 +96,9 @@ internal struct LookupCandidate(Contact contact, ulong distance, byte depth)
     /// <summary>Whether the contact is queried even if the lookup knows enough closer ones.</summary>
     public bool IsOnPath { get; set; }
 
+    /// <summary>Whether the query was sent a second time.</summary>
+    public bool IsRepeated { get; set; }
+
     /// <summary>The time of the query.</summary>
     public Instant AskedAt { get; set; }
 

@@ -18,6 +18,12 @@ internal sealed record LookupPace(TimeSpan Repeat, TimeSpan GiveUp, ulong Radius
     /// <summary>The number of contacts to query beyond the closest ones, because as many will probably fail.</summary>
     public int Spares { get; init; }
 
+    /// <summary>Whether every silent contact gets its query again, and not only the first <see cref="TrialRepeats"/>.</summary>
+    public bool RepeatsAll { get; init; }
+
+    /// <summary>The number of repeated queries with which a lookup tests whether silence means a lost frame or a dead contact.</summary>
+    public const int TrialRepeats = 3;
+
     /// <summary>Answers take a little longer than the average round trip.</summary>
     private const double Margin = 1.25;
 

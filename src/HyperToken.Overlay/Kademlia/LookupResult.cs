@@ -20,4 +20,7 @@ public sealed record LookupResult(
 
     /// <summary>The number of queries that were sent to a silent contact once more.</summary>
     internal int Repeated { get; init; }
+
+    /// <summary>Whether a contact answered after its query had timed out.</summary>
+    internal bool HasLateAnswers { get; init; }
 }

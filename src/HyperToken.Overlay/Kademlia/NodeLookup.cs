@@ -8,11 +8,7 @@ namespace HyperToken.Overlay.Kademlia;
 /// times out, and replaces failed contacts by the next closest. It ends only when the closest live contacts it knows have all
 /// answered, so an unverified claim cannot stop it early. Searches for claims do without the last silent ones.
 /// </summary>
-/// <remarks>
-/// Hostile peers may name only each other, and so many of them that no honest contact seems close enough to be queried. Therefore
-/// a lookup follows several paths to their end. Each begins with another contact of the searching peer's own table, and goes on with
-/// the closest contact that each answer names. Where nobody lies, the paths meet at the same few peers and cost little.
-/// </remarks>
+/// <remarks>Against hostile peers it also follows several paths to their end; see <see cref="LookupPaths"/>.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NodeLookup
 {
@@ -20,14 +16,14 @@ public sealed class NodeLookup
     private readonly KademliaSettings _settings;
     private readonly int _width;
     private readonly int _alpha;
-    private readonly int _paths;
     private readonly CandidateList _candidates;
     private readonly int _maxCandidates;
+    private LookupPaths _paths;
     private int _inFlight;
     private int _repeated;
-    private bool _isClose;
     private TimeSpan? _longestAnswer;
     private Instant? _firstAnswerAt;
+    private Instant _lateAnswerAt = Instant.Never;
     private Instant? _deadline = Instant.Never;
 
     /// <summary>Prepares a lookup. <see cref="TryNext"/> returns the contacts to query.</summary>
@@ -51,11 +47,11 @@ public sealed class NodeLookup
         _settings = settings;
         _candidates = new CandidateList(target, capacity: seeds.Count + (2 * settings.WantedFor(width)));
         _maxCandidates = width < settings.K ? settings.NarrowCandidates : settings.MaxCandidates;
-        _paths = width < settings.K ? settings.NarrowPaths : settings.Paths;
         foreach (var seed in seeds)
             Hear(seed, depth: 0);
 
-        BeginPaths();
+        var paths = width < settings.K ? settings.NarrowPaths : settings.Paths;
+        _paths = new LookupPaths(_candidates, paths, isNewcomer: target == self && _candidates.Count < width);
     }
 
     /// <summary>The id to search for.</summary>
@@ -98,11 +94,10 @@ public sealed class NodeLookup
     public bool TryNext(Instant now, [NotNullWhen(true)] out Contact? contact)
     {
         contact = null;
-        if (IsSpent)
+        if (IsSpent || (Pace is null && _inFlight >= _alpha))
             return false;
 
-        // While a contact is silent, query the next one as well: it takes the place if the silent one has failed.
-        var index = FirstOpen(static state => state == CandidateState.Heard, passesLate: Pace is { ReplacesSilent: true }, Spares);
+        var index = NextToQuery();
         if (index < 0 || _inFlight >= LimitFor(_candidates[index].Contact))
             return false;
 
@@ -132,15 +127,14 @@ public sealed class NodeLookup
         var time = now - candidate.AskedAt;
         _longestAnswer = time < _longestAnswer ? _longestAnswer : time;
         _firstAnswerAt ??= now;
-        var closest = ClosestLive();
-        var wanted = _settings.WantedFor(_width);
-        for (var i = 0; i < contacts.Count && i < wanted; i++)
+        if (candidate.State == CandidateState.Late)
+            _lateAnswerAt = now;
+
+        var count = Math.Min(contacts.Count, _settings.WantedFor(_width));
+        for (var i = 0; i < count; i++)
             Hear(contacts[i], Math.Min(candidate.Depth + 1, byte.MaxValue));
 
-        if (_paths > 1)
-            FollowPath(from, contacts, Math.Min(contacts.Count, wanted));
-
-        _isClose = ReferenceEquals(closest, ClosestLive());
+        _paths.Follow(from, contacts, count);
         return time;
     }
 
@@ -179,12 +173,14 @@ public sealed class NodeLookup
             {
                 Move(i, CandidateState.Late);
                 candidate.LateSince = now;
-                if (Pace is not null && !IsSpent)
-                {
-                    _repeated++;
-                    Queries++;
-                    repeated.Add(candidate.Contact);
-                }
+            }
+
+            if (IsRepeatDue(candidate))
+            {
+                (candidate.IsRepeated, candidate.LateSince, _deadline) = (true, now, null);
+                _repeated++;
+                Queries++;
+                repeated.Add(candidate.Contact);
             }
 
             if (candidate.State == CandidateState.Late && TimeOutOf(candidate) <= now)
@@ -210,7 +206,11 @@ public sealed class NodeLookup
             rounds = Math.Max(rounds, candidate.Depth + 1);
         }
 
-        return new LookupResult(Target, closest, Queries, rounds, Failures, IsSpent && FirstOpen(static _ => true) >= 0) { Repeated = _repeated };
+        return new LookupResult(Target, closest, Queries, rounds, Failures, IsSpent && FirstOpen(static _ => true) >= 0)
+        {
+            Repeated = _repeated,
+            HasLateAnswers = _lateAnswerAt != Instant.Never,
+        };
     }
 
     /// <summary>
@@ -232,14 +232,7 @@ public sealed class NodeLookup
                 return i;
         }
 
-        for (var i = 0; i < _candidates.Count && _paths > 1; i++)
-        {
-            ref readonly var next = ref _candidates[i];
-            if (next is { IsOnPath: true, State: not (CandidateState.Answered or CandidateState.Failed) } && wanted(next.State))
-                return i;
-        }
-
-        return -1;
+        return _paths.FirstOpen(wanted);
     }
 
     /// <summary>Whether enough of the closest contacts have answered, and all others that matter are late.</summary>
@@ -258,26 +251,27 @@ public sealed class NodeLookup
         return LookupPace.AreEnough(answered, _width);
     }
 
-    /// <summary>Begins the paths with contacts that are spread over all that are known. Neighbours may have been named by the same liar.</summary>
-    private void BeginPaths()
+    /// <summary>
+    /// Returns the next candidate to query, or -1. A lookup with a pace takes its paths first, because it has to wait for them anyway.
+    /// </summary>
+    private int NextToQuery()
     {
-        for (var path = 0; path < _paths && _paths > 1 && path < _candidates.Count; path++)
-            _candidates[path * Math.Max(1, _candidates.Count / _paths)].IsOnPath = true;
+        if (Pace is not null && _inFlight < _alpha && _paths.FirstOpen(IsUnasked) is >= 0 and var onPath)
+            return onPath;
+
+        // While a contact is silent, query the next one as well: it takes the place if the silent one has failed.
+        return FirstOpen(IsUnasked, passesLate: Pace is { ReplacesSilent: true }, Spares);
+
+        static bool IsUnasked(CandidateState state) => state == CandidateState.Heard;
     }
 
-    /// <summary>Continues a path with the closest contact in an answer, if it is closer than the one that answered.</summary>
-    private void FollowPath(in PeerId from, IReadOnlyList<Contact> contacts, int count)
-    {
-        var (target, closest) = (Target, from);
-        for (var i = 0; i < count; i++)
-        {
-            if (target.CompareDistance(contacts[i].Id, closest) < 0)
-                closest = contacts[i].Id;
-        }
-
-        if (_candidates.IndexOf(closest) is >= 0 and var index)
-            _candidates[index].IsOnPath = true;
-    }
+    /// <summary>
+    /// Whether a silent contact gets its query again. That helps against lost frames but not against dead contacts, so the lookup
+    /// tries a few, and goes on with the others only when a silent contact has answered after all.
+    /// </summary>
+    private bool IsRepeatDue(in LookupCandidate candidate) =>
+        candidate is { State: CandidateState.Late, IsRepeated: false } && Pace is not null && !IsSpent
+        && (Pace.RepeatsAll || _repeated < LookupPace.TrialRepeats || _lateAnswerAt != Instant.Never);
 
     private void Move(int index, CandidateState state)
     {
@@ -294,7 +288,7 @@ public sealed class NodeLookup
         foreach (ref readonly var candidate in _candidates.All)
         {
             if (candidate.State is CandidateState.InFlight or CandidateState.Late)
-                earliest = Instant.Min(earliest, TimeOutOf(candidate));
+                earliest = Instant.Min(earliest, IsRepeatDue(candidate) ? _lateAnswerAt : TimeOutOf(candidate));
         }
 
         return earliest;
@@ -322,23 +316,24 @@ public sealed class NodeLookup
 
     /// <summary>
     /// Returns the number of queries in flight with which this contact may still be queried. α bounds the queries that may turn out to
-    /// be unnecessary. Once an answer named nobody closer, all of the closest contacts have to answer (Maymounkov and Mazières 2002,
+    /// be unnecessary. Once the lookup has arrived, all of the closest contacts have to answer (Maymounkov and Mazières 2002,
     /// section 2.3), as do those within the pace's radius. Waiting with them would only take longer.
     /// </summary>
     private int LimitFor(Contact contact) =>
-        Pace is not null && (_isClose || Target.DistanceTo(contact.Id).Prefix < Pace.Radius)
+        Pace is not null && (HasArrived() || Target.DistanceTo(contact.Id).Prefix < Pace.Radius)
             ? Math.Max(_alpha, _settings.K + Spares)
             : _alpha;
 
-    private Contact? ClosestLive()
+    /// <summary>Whether the closest contact that is not silent has answered, and so has named nobody closer.</summary>
+    private bool HasArrived()
     {
         foreach (ref readonly var candidate in _candidates.All)
         {
-            if (candidate.State != CandidateState.Failed)
-                return candidate.Contact;
+            if (candidate.State is not (CandidateState.Failed or CandidateState.Late))
+                return candidate.State == CandidateState.Answered;
         }
 
-        return null;
+        return false;
     }
 
     /// <summary>

@@ -78,7 +78,7 @@ public sealed partial class PeerComponent
         _routes = new DirectRouter(self.Id, settings, seen, Counters) { Signer = _signer, Signatures = _signatures };
         _features = [_broadcasts, _repair, _routes, _records];
         _membership = new Membership(self.Id, settings, random, _lookups);
-        _seenContacts = new SeenContacts(settings.SeenFlushInterval);
+        _seenContacts = new SeenContacts(settings.SeenFlushInterval) { Conditions = _lookups.Conditions };
         _strategy = new ActiveStrategy(settings, Counters, _lookups, _records, _routes);
         Self = _strategy.StartsAsLeaf ? self.In(ContactMode.Leaf) : self;
         _neighbours.Role = _strategy.StartsAsLeaf ? RoleSnapshot.Unattached : null;

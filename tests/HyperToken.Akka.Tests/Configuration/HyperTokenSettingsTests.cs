@@ -28,6 +28,15 @@ public sealed class HyperTokenSettingsTests
     }
 
     [Theory]
+    [InlineData("k = 20", false, true)]
+    [InlineData("alpha = 3", true, false)]
+    public void K_and_alpha_should_adapt_unless_they_are_set(string setting, bool adaptsK, bool adaptsAlpha)
+    {
+        var kademlia = Create($"hypertoken.kademlia.{setting}").Peer.Kademlia;
+        Assert.Equal((adaptsK, adaptsAlpha), (kademlia.AdaptsK, kademlia.AdaptsAlpha));
+    }
+
+    [Theory]
     [InlineData("max-payload = 63 MiB", 1 << 20)]
     [InlineData("max-whole = 1 MiB", 1 << 20)]
     [InlineData("max-whole = 63 MiB, max-payload = 1 MiB", 1 << 20)]

@@ -53,6 +53,52 @@ public sealed class LookupPaceTests
         Assert.Equal((6, 1), (lookup.Queries, lookup.Result().Failures));
     }
 
+    [Fact]
+    public void A_far_contact_that_names_nobody_closer_should_not_lift_the_limit_of_queries()
+    {
+        var lookup = Lookup(Pace, 10, 20, 30, 40, 50);
+        AssertAsks(lookup, 0, 10, 20);
+        lookup.Answered(Ids.At(20), [], Millis(1));
+        AssertAsks(lookup, 1, 30);
+    }
+
+    [Fact]
+    public void The_first_queries_should_begin_the_paths()
+    {
+        var seeds = Enumerable.Range(1, 6).Select(At).ToList();
+        AssertAsks(new NodeLookup(Self, Ids.Zero, 4, 3, Settings with { Paths = 3 }, seeds) { Pace = Pace }, 0, 1, 3, 5);
+    }
+
+    [Theory]
+    [InlineData(false, 3)]
+    [InlineData(true, 4)]
+    public void Only_a_few_queries_should_be_repeated_until_there_is_a_sign_of_loss(bool isLossKnown, int atFirst)
+    {
+        var lookup = Lookup(Pace with { Radius = 1, RepeatsAll = isLossKnown }, 1, 2, 3, 4);
+        AssertAsks(lookup, 0, 1, 2, 3, 4);
+        Advance(lookup, 100);
+        Assert.Equal(atFirst, _repeated.Count);
+        Assert.False(lookup.Result().HasLateAnswers);
+
+        lookup.Answered(Ids.At(1), [], Millis(110));
+        Assert.Equal(Millis(isLossKnown ? 300 : 110), lookup.NextDeadline);
+        Advance(lookup, 110);
+        Assert.Equal([Ids.At(1), Ids.At(2), Ids.At(3), Ids.At(4)], _repeated.Select(contact => contact.Id));
+        Assert.True(lookup.Result().HasLateAnswers);
+    }
+
+    [Fact]
+    public void Spares_should_be_asked_with_the_closest_but_not_waited_for()
+    {
+        var lookup = Lookup(Pace with { Radius = 1, Spares = 2 }, 1, 2, 3, 4, 5, 6, 7);
+        AssertAsks(lookup, 0, 1, 2, 3, 4, 5, 6);
+        for (var distance = 1; distance <= 4; distance++)
+            lookup.Answered(Ids.At(distance), [], Millis(1));
+
+        AssertAsks(lookup, 1);
+        Assert.True(lookup.IsComplete);
+    }
+
     [Theory]
     [InlineData(3, true)]
     [InlineData(2, false)]

@@ -267,6 +267,23 @@ public sealed class NodeLookupTests
         Assert.Equal(isFound, lookup.Result().Closest[0].Id == At(1).Id);
     }
 
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(3, true)]
+    public void Liars_should_not_hide_the_neighbours_of_a_newcomer_with_one_bootstrap_peer(int paths, bool isFound)
+    {
+        const int Bootstrap = 2000, Honest = 900;
+        Contact[] liars = [At(100), At(101), At(102), At(103)];
+        var lookup = new NodeLookup(self: Target, Target, 4, 2, Settings with { Paths = paths }, [At(Bootstrap)]);
+        while (lookup.TryNext(Start, out var contact))
+        {
+            Contact[] named = (int)Ids.Number(contact.Id) switch { Bootstrap => [.. liars, At(Honest)], Honest => [At(1)], _ => liars };
+            lookup.Answered(contact.Id, named, Start);
+        }
+
+        Assert.Equal(isFound, lookup.Result().Closest[0].Id == At(1).Id);
+    }
+
     [Fact]
     public void A_wall_of_dead_contacts_should_not_hide_the_living()
     {

@@ -22,7 +22,8 @@ public sealed class PeerWiringTests
     public void A_lookup_should_report_to_whoever_asked()
     {
         var result = new LookupResult(Ids.Of(1), [], 0, 0, 0, false);
-        Assert.Equal(PeerPart.Peer | PeerPart.Application, PeerWiring.AddresseesOf(new LookupCompleted(1, LookupPurpose.Application, result)));
+        Assert.Equal(
+            PeerPart.Peer | PeerPart.Application, PeerWiring.AddresseesOf(new LookupCompleted(1, LookupPurpose.Application, result)));
         Assert.Equal(PeerPart.Peer, PeerWiring.AddresseesOf(new LookupCompleted(1, LookupPurpose.Maintenance, result)));
     }
 

@@ -17,7 +17,14 @@ internal sealed class LookupConditions(KademliaSettings settings)
     /// <summary>The past weighs as much as this many queried contacts, which is about one lookup.</summary>
     private const double WeightOfPast = 20;
 
+    /// <summary>The number of lookups for which a sign of loss counts. Filling a routing table takes about half as many.</summary>
+    private const int LossMemory = 128;
+
     private double _failedShare;
+    private int _lossyLookups;
+
+    /// <summary>Whether a silent contact has lately turned out to be alive, so that repeating a query is worth it.</summary>
+    public bool IsLossy => _lossyLookups > 0;
 
     /// <summary>The number of queries to keep in flight.</summary>
     public int Alpha => settings.AdaptsAlpha ? Raised(settings.Alpha) : settings.Alpha;
@@ -25,9 +32,13 @@ internal sealed class LookupConditions(KademliaSettings settings)
     /// <summary>Returns how many contacts a lookup queries beyond the closest <paramref name="width"/>, because some will fail.</summary>
     public int SparesFor(int width) => settings.AdaptsK ? Raised(width) - width : 0;
 
+    /// <summary>Records a frame from a contact whose last exchange had failed.</summary>
+    public void SuspectAnswered() => _lossyLookups = LossMemory;
+
     public void Completed(LookupResult result)
     {
         _failedShare = ((WeightOfPast * _failedShare) + result.Failures) / (WeightOfPast + result.Queries - result.Repeated);
+        _lossyLookups = result.HasLateAnswers ? LossMemory : Math.Max(0, _lossyLookups - 1);
     }
 
     private int Raised(int usual) => (int)Math.Round(usual / Math.Max(1 - _failedShare, 1 / MaxFactor));

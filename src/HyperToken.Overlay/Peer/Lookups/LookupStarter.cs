@@ -56,6 +56,7 @@ internal sealed class LookupStarter
                 ReplacesSilent = region is null,
                 NeedsEverybody = region?.NeedsEverybody ?? true,
                 Spares = region is null ? Conditions.SparesFor(width) : 0,
+                RepeatsAll = region is not null || Conditions.IsLossy,
             };
         return Start(purpose, target, width, seeds, output, region, pace);
     }

@@ -29,6 +29,9 @@ internal sealed class SeenContacts
         _strangerInterval = TimeSpan.FromTicks(Math.Min(interval.Ticks, TimeSpan.TicksPerSecond));
     }
 
+    /// <summary>Is told of frames from suspects.</summary>
+    public LookupConditions? Conditions { get; init; }
+
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
     /// <summary>Processes a valid frame. Only servers have a routing table, so leaves report nobody.</summary>
@@ -58,7 +61,11 @@ internal sealed class SeenContacts
             return;
 
         var table = turn.Neighbours.Table;
-        var canWait = table.EntryOf(contact.Id) is { } entry ? !entry.IsSuspect : !table.HasRoomFor(contact.Id);
+        var known = table.EntryOf(contact.Id);
+        if (known is { IsSuspect: true })
+            Conditions?.SuspectAnswered();
+
+        var canWait = known is { } entry ? !entry.IsSuspect : !table.HasRoomFor(contact.Id);
         var isNoted = canWait ? _waiting.TryAdd(contact) : TryReport(contact);
         if (!isNoted)
             return;

@@ -1,0 +1,74 @@
+using HyperToken.Overlay.Identity;
+
+namespace HyperToken.Overlay.Kademlia;
+
+/// <summary>
+/// The paths that a lookup follows to their end. Hostile peers may name only each other, and so many that no honest contact seems close
+/// enough to be queried. Each path begins with another contact, and goes on with the closest contact that each answer names. Where nobody
+/// lies, the paths meet at the same few peers and cost little. This is a mutable struct: keep it in a field and never copy it.
+/// </summary>
+internal struct LookupPaths
+{
+    /// <summary>
+    /// A newcomer follows this many times as many paths. If liars capture its first lookup, its honest neighbours never hear of it.
+    /// </summary>
+    private const int NewcomerFactor = 3;
+
+    private readonly CandidateList _candidates;
+    private readonly int _count;
+    private bool _lacksStarts;
+
+    /// <summary>Begins the paths with the contacts that a lookup knows at its start.</summary>
+    /// <param name="candidates">The lookup's candidates.</param>
+    /// <param name="count">The number of paths. With 1, the lookup queries only the closest contacts.</param>
+    /// <param name="isNewcomer">Whether the peer knows little more than its bootstrap peers. Then paths begin in their answer too.</param>
+    public LookupPaths(CandidateList candidates, int count, bool isNewcomer)
+    {
+        (_candidates, _count, _lacksStarts) = (candidates, count, isNewcomer);
+        if (count > 1)
+            Begin(count);
+    }
+
+    /// <summary>Continues a path with the closest of the first contacts in an answer, if it is closer than the one that answered.</summary>
+    public void Follow(in PeerId from, IReadOnlyList<Contact> contacts, int count)
+    {
+        if (_count <= 1)
+            return;
+
+        var (target, closest) = (_candidates.Target, from);
+        for (var i = 0; i < count; i++)
+        {
+            if (target.CompareDistance(contacts[i].Id, closest) < 0)
+                closest = contacts[i].Id;
+        }
+
+        if (_candidates.IndexOf(closest) is >= 0 and var index)
+            _candidates[index].IsOnPath = true;
+
+        if (_lacksStarts)
+        {
+            Begin(NewcomerFactor * _count);
+            _lacksStarts = _candidates.Count < NewcomerFactor * _count;
+        }
+    }
+
+    /// <summary>Returns the closest candidate on a path that has neither answered nor failed and is in a wanted state, or -1.</summary>
+    public readonly int FirstOpen(Func<CandidateState, bool> wanted)
+    {
+        var all = _candidates.All;
+        for (var i = 0; i < all.Length; i++)
+        {
+            if (all[i] is { IsOnPath: true, State: not (CandidateState.Answered or CandidateState.Failed) } && wanted(all[i].State))
+                return i;
+        }
+
+        return -1;
+    }
+
+    /// <summary>Spreads the first contacts over all that are known, because neighbours may have been named by the same liar.</summary>
+    private readonly void Begin(int paths)
+    {
+        for (var path = 0; path < paths && path < _candidates.Count; path++)
+            _candidates[path * Math.Max(1, _candidates.Count / paths)].IsOnPath = true;
+    }
+}
