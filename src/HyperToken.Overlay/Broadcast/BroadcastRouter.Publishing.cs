@@ -165,7 +165,7 @@ public sealed partial class BroadcastRouter
         var staysUnsigned = messages[0].Chunk is null && _memory.Cluster?.IsAmongMembers(turn.Neighbours) == true;
         var held = _memory.HoldOwn(Envelope.Seal(messages, staysUnsigned ? null : Signer?.Prove(messages)), messages, turn.Now);
         if (staysUnsigned)
-            held.Form = MessageForm.OwnUnsigned;
+            held.PostponeSignature();
 
         return held;
     }

@@ -64,7 +64,7 @@ public sealed partial class BroadcastRouter
     private ReceiveOutcome Accept(Contact from, BroadcastFrame frame, EnvelopeBody[] messages, MessageForm? form, Turn turn)
     {
         var (header, first) = (frame.Header, messages[0]);
-        var verdict = _memory.TryHold(frame.Envelope, messages, turn.Now, out var held, AgeIn(header));
+        var verdict = _memory.TryHold(frame.Envelope, messages, turn.Now, out var held, AgeIn(header), form);
         if (verdict is MemoryVerdict.New or MemoryVerdict.Known)
             _announcements?.OnPayload(from, header.Id, turn.Now);
         if (verdict == MemoryVerdict.Known)
@@ -78,7 +78,6 @@ public sealed partial class BroadcastRouter
         }
 
         held.Hops = header.Hops;
-        held.Form = form ?? held.Form;
         if (first.Origin == from.Id && first.Chunk is null && header.Plan != BroadcastPlan.Repair)
             _queues?.OnArrived(first, turn.Now);
 

@@ -62,11 +62,8 @@ public sealed class Envelope
     /// <summary>The numbers of the messages.</summary>
     internal SequenceRange Range => Names.Range;
 
-    /// <summary>A list with <see cref="Range"/> alone. Peers that share the envelope share the array.</summary>
-    internal SequenceRange[] Alone => _isSealedHere ? Names.Alone : [Range];
-
     // Two threads may compute this at the same time. Both write equal objects, so no lock is needed.
-    private EnvelopeNames Names => _names ??= new EnvelopeNames(OpenAll());
+    internal EnvelopeNames Names => _names ??= new EnvelopeNames(OpenAll()) { IsShared = _isSealedHere };
 
     /// <summary>Encodes a message at its origin.</summary>
     /// <exception cref="ArgumentException">The type is longer than <see cref="EnvelopeBody.MaxTypeLength"/>.</exception>
@@ -232,6 +229,9 @@ internal sealed class EnvelopeNames
 
     public SequenceRange Range => new(Sequence, Sequence + (ulong)(Count - 1));
 
-    /// <summary>Cached, because thousands of simulated peers put it into their digests.</summary>
-    public SequenceRange[] Alone => _alone ??= [Range];
+    /// <summary>Whether the envelope was sealed in this process, so that thousands of peers may list it in their digests.</summary>
+    public bool IsShared { get; init; }
+
+    /// <summary>A list with <see cref="Range"/> alone. Peers that share the envelope share the array.</summary>
+    public SequenceRange[] Alone => IsShared ? _alone ??= [Range] : [Range];
 }

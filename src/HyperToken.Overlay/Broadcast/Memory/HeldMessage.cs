@@ -8,16 +8,15 @@ namespace HyperToken.Overlay.Broadcast.Repair;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HeldMessage
 {
-    private const long MicrosPerTenth = 100_000;
-    private readonly ushort _tenthsBefore;
+    private const long TicksPerTenth = TimeSpan.TicksPerSecond / 10;
     private Envelope _envelope;
 
-    internal HeldMessage(Envelope envelope, Instant receivedAt, TimeSpan ageBefore)
+    internal HeldMessage(Envelope envelope, Instant receivedAt, TimeSpan ageBefore, MessageForm form = MessageForm.Whole)
     {
         _envelope = envelope;
         ReceivedAt = receivedAt;
-        var tenths = ageBefore.Ticks / (MicrosPerTenth * TimeSpan.TicksPerMicrosecond);
-        _tenthsBefore = (ushort)Math.Clamp(tenths, 0, ushort.MaxValue);
+        Form = form;
+        TenthsBefore = (ushort)Math.Clamp(ageBefore.Ticks / TicksPerTenth, 0, ushort.MaxValue);
     }
 
     /// <summary>The message's id.</summary>
@@ -36,7 +35,11 @@ public sealed class HeldMessage
     public Instant ReceivedAt { get; }
 
     /// <summary>Whether the message is whole, a part of a large one, or a copy of one.</summary>
-    internal MessageForm Form { get; set; }
+    /// <remarks>A message that begins as <see cref="MessageForm.Whole"/> stays one for all contacts: its ring entry says so.</remarks>
+    internal MessageForm Form { get; private set; }
+
+    /// <summary>The age on arrival in tenths of a second.</summary>
+    internal ushort TenthsBefore { get; }
 
     /// <summary>The number of messages: more than one for a pack.</summary>
     internal int Count => _envelope.Count;
@@ -44,8 +47,7 @@ public sealed class HeldMessage
     /// <inheritdoc cref="Envelope.Range"/>
     internal SequenceRange Range => _envelope.Range;
 
-    /// <inheritdoc cref="Envelope.Alone"/>
-    internal SequenceRange[] Alone => _envelope.Alone;
+    internal EnvelopeNames Names => _envelope.Names;
 
     /// <inheritdoc cref="Envelope.Length"/>
     internal int Length => _envelope.Length;
@@ -93,6 +95,12 @@ public sealed class HeldMessage
     internal Envelope Restore() =>
         _envelope.IsArchived ? _envelope = _envelope.In(_envelope.Bytes.ToArray(), isArchived: false) : _envelope;
 
+    /// <summary>Records the result of a postponed check of the signature.</summary>
+    internal void Checked(bool isGenuine) => Form = isGenuine ? MessageForm.Whole : MessageForm.Forged;
+
+    /// <summary>Records that this peer publishes the message without a signature.</summary>
+    internal void PostponeSignature() => Form = MessageForm.OwnUnsigned;
+
     /// <summary>
     /// Adds the signature that this peer has left out. The envelope is a new one, because links may be reading the old one.
     /// </summary>
@@ -133,7 +141,9 @@ public sealed class HeldMessage
     }
 
     /// <summary>Returns the message's known age: the time since it arrived here, plus its age on arrival if it came by repair.</summary>
-    internal TimeSpan AgeAt(Instant now) => now - ReceivedAt + TimeSpan.FromMicroseconds(_tenthsBefore * MicrosPerTenth);
+    internal TimeSpan AgeAt(Instant now) => now - ReceivedAt + FromTenths(TenthsBefore);
+
+    internal static TimeSpan FromTenths(ushort tenths) => new(tenths * TicksPerTenth);
 }
 
 /// <summary>The form in which a message is kept.</summary>

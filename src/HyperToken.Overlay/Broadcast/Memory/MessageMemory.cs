@@ -103,7 +103,7 @@ public sealed class MessageMemory
     internal AskedMessages Asked { get; }
 
     /// <summary>The time at which the latest kept message arrived, or zero if none is kept.</summary>
-    internal Instant LatestAt => _window.Count == 0 ? Instant.Zero : _window[^1].ReceivedAt;
+    internal Instant LatestAt => _window.Count == 0 ? Instant.Zero : _window.EntryAt(_window.Count - 1).ReceivedAt;
 
     /// <summary>The kept messages in order of arrival.</summary>
     internal MessageRing Window => _window;
@@ -167,7 +167,8 @@ public sealed class MessageMemory
     }
 
     /// <summary>The same for a pack. Its first message decides for all, so call <see cref="HasPartOf"/> before.</summary>
-    internal MemoryVerdict TryHold(Envelope envelope, ReadOnlySpan<EnvelopeBody> messages, Instant now, out HeldMessage? held, TimeSpan toldAge = default)
+    internal MemoryVerdict TryHold(Envelope envelope, ReadOnlySpan<EnvelopeBody> messages, Instant now, out HeldMessage? held,
+        TimeSpan toldAge = default, MessageForm? form = null)
     {
         Expire(now);
         held = _window.Find(envelope.Id);
@@ -183,7 +184,7 @@ public sealed class MessageMemory
         foreach (var message in messages[1..])
             Admit(stream, message, time);
 
-        held = Keep(new HeldMessage(envelope, now, age + AgeResolution > toldAge ? age : toldAge - AgeResolution) { Form = FormOf(messages[0]) });
+        held = Keep(new(envelope, now, age + AgeResolution > toldAge ? age : toldAge - AgeResolution, form ?? FormOf(messages[0])));
         return verdict;
     }
 
@@ -216,7 +217,7 @@ public sealed class MessageMemory
     {
         if (held.Form == MessageForm.Unchecked)
         {
-            held.Form = Signatures!.IsGenuine(held.Envelope, held.Envelope.OpenAll()) ? MessageForm.Whole : MessageForm.Forged;
+            held.Checked(Signatures!.IsGenuine(held.Envelope, held.Envelope.OpenAll()));
             held.Envelope.DropContent();
         }
         else if (held.Form == MessageForm.OwnUnsigned && Cluster!.MustSign)
@@ -244,7 +245,7 @@ public sealed class MessageMemory
     {
         var verdict = Admit(StreamId.Of(whole.Origin, whole.Incarnation), whole, CoarseTime.Of(now));
         if (verdict == MemoryVerdict.New && copy is not null)
-            Keep(new HeldMessage(copy, now, TimeSpan.Zero) { Form = MessageForm.Copy });
+            Keep(new HeldMessage(copy, now, TimeSpan.Zero, MessageForm.Copy));
 
         return verdict;
     }
@@ -290,7 +291,7 @@ public sealed class MessageMemory
     /// <summary>Removes messages that have reached their maximum age.</summary>
     internal void Expire(Instant now)
     {
-        while (_window.Count > 0 && _window[0].AgeAt(now) >= _settings.Window)
+        while (_window.Count > 0 && _window.EntryAt(0).AgeAt(now) >= _settings.Window)
             RemoveOldest();
     }
 

@@ -13,8 +13,7 @@ internal sealed class MessageRing
     // An empty ring of up to this size is kept for reuse.
     private const int KeptSize = 64;
 
-    // Each message with the hash code of its id, so that a search reads only the message that it finds.
-    private (HeldMessage Message, int Hash)[] _ring = [];
+    private RingEntry[] _ring = [];
 
     // Positions in the ring plus 1, or 0 for a free slot. The table is twice as large as the ring.
     private int[] _table = [];
@@ -26,7 +25,9 @@ internal sealed class MessageRing
     public long Gone { get; private set; }
 
     /// <summary>Returns a message by its position, where 0 is the oldest.</summary>
-    public HeldMessage this[int index] => _ring[(_oldest + index) & (_ring.Length - 1)].Message;
+    public HeldMessage this[int index] => EntryAt(index).Message;
+
+    public ref readonly RingEntry EntryAt(int index) => ref _ring[(_oldest + index) & (_ring.Length - 1)];
 
     public HeldMessage? Find(in MessageId id)
     {
@@ -37,7 +38,7 @@ internal sealed class MessageRing
         for (var slot = SlotOf(hash); _table[slot] != 0; slot = Next(slot))
         {
             ref readonly var entry = ref _ring[_table[slot] - 1];
-            if (entry.Hash == hash && entry.Message.Id == id)
+            if (entry.Hash == hash && entry.Id == id)
                 return entry.Message;
         }
 
@@ -51,7 +52,7 @@ internal sealed class MessageRing
             Resize(Math.Max(FirstSize, 2 * Count));
 
         var place = (_oldest + Count) & (_ring.Length - 1);
-        _ring[place] = (message, message.Id.GetHashCode());
+        _ring[place] = new RingEntry(message);
         Count++;
         Enter(place);
     }
@@ -77,7 +78,7 @@ internal sealed class MessageRing
         while (low < high)
         {
             var middle = (low + high) / 2;
-            if (this[middle].ReceivedAt < time)
+            if (EntryAt(middle).ReceivedAt < time)
                 low = middle + 1;
             else
                 high = middle;
@@ -86,20 +87,9 @@ internal sealed class MessageRing
         return low;
     }
 
-    /// <summary>Collects the messages between two positions that a contact gets.</summary>
-    /// <remarks>They are scattered over the heap. This short loop overlaps the cache misses, which a longer one would take one by one.</remarks>
-    public void Collect(int first, int end, Recipient contact, List<HeldMessage> messages)
-    {
-        for (var place = first; place < end; place++)
-        {
-            if (this[place].IsFor(contact))
-                messages.Add(this[place]);
-        }
-    }
-
     private void Resize(int size)
     {
-        var ring = new (HeldMessage, int)[size];
+        var ring = new RingEntry[size];
         for (var i = 0; i < Count; i++)
             ring[i] = _ring[(_oldest + i) & (_ring.Length - 1)];
 

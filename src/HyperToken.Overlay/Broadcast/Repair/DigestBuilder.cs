@@ -10,18 +10,20 @@ namespace HyperToken.Overlay.Broadcast.Repair;
 /// </summary>
 internal sealed class DigestBuilder
 {
-    private const double SpreadShare = 4;
+    private const int SpreadShare = 4;
 
     /// <summary>Messages of a stream whose ages differ by less than this share one entry.</summary>
     public static readonly TimeSpan LeastSpread = TimeSpan.FromSeconds(1);
 
-    private readonly List<HeldMessage> _suitable = [];
     private readonly Dictionary<StreamId, int> _groups = [];
     private readonly List<int> _sizes = [];
-    private readonly List<(int Group, HeldMessage Message)> _included = [];
+    private readonly List<(int Group, int Place)> _included = [];
     private readonly List<StreamRanges> _streams = [];
     private readonly List<SequenceRange> _ranges = [];
-    private HeldMessage[] _sorted = [];
+
+    // The indexes of the included messages by stream and sequence, and their sequences.
+    private int[] _sorted = [];
+    private ulong[] _sequences = [];
 
     /// <summary>
     /// Lists the messages at the indexes from <paramref name="first"/> to <paramref name="end"/>, exclusive, without those
@@ -29,43 +31,44 @@ internal sealed class DigestBuilder
     /// </summary>
     public StreamRanges[] Build(MessageRing window, int first, int end, TimeSpan maxAge, Instant now, Recipient? contact = null)
     {
-        window.Collect(first, end, contact ?? PlanSet.All, _suitable);
-        foreach (var message in _suitable)
+        var recipient = contact ?? PlanSet.All;
+        for (var place = first; place < end; place++)
         {
-            if (message.AgeAt(now) < maxAge)
-                Include(message);
+            ref readonly var message = ref window.EntryAt(place);
+            if (message.IsFor(recipient) && message.AgeAt(now) < maxAge)
+                Include(message.Stream, place);
         }
 
-        return Build(now);
+        return Build(window, now);
     }
 
-    /// <summary>Lists the given messages.</summary>
-    public StreamRanges[] Build(IReadOnlyList<HeldMessage> messages, Instant now)
+    /// <summary>Lists the messages at the given indexes.</summary>
+    public StreamRanges[] Build(MessageRing window, IReadOnlyList<int> places, Instant now)
     {
-        for (var i = 0; i < messages.Count; i++)
-            Include(messages[i]);
+        foreach (var place in places)
+            Include(window.EntryAt(place).Stream, place);
 
-        return Build(now);
+        return Build(window, now);
     }
 
-    private StreamRanges[] Build(Instant now)
+    private StreamRanges[] Build(MessageRing window, Instant now)
     {
-        Sort();
+        Sort(window);
         var start = 0;
         foreach (var size in _sizes)
         {
-            Name(_sorted.AsSpan(start, size), now);
+            Name(window, _sorted.AsSpan(start, size), now);
             start += size;
         }
 
         var streams = _streams.ToArray();
-        Clear(start);
+        Clear();
         return streams;
     }
 
-    private void Include(HeldMessage message)
+    private void Include(in StreamId stream, int place)
     {
-        ref var group = ref CollectionsMarshal.GetValueRefOrAddDefault(_groups, message.Stream, out var isKnown);
+        ref var group = ref CollectionsMarshal.GetValueRefOrAddDefault(_groups, stream, out var isKnown);
         if (!isKnown)
         {
             group = _sizes.Count;
@@ -73,38 +76,40 @@ internal sealed class DigestBuilder
         }
 
         _sizes[group]++;
-        _included.Add((group, message));
+        _included.Add((group, place));
     }
 
     /// <summary>Groups the messages by stream. They arrive nearly in order, so few groups need sorting.</summary>
-    private void Sort()
+    private void Sort(MessageRing window)
     {
         if (_sorted.Length < _included.Count)
-            _sorted = new HeldMessage[Math.Max(_included.Count, 2 * _sorted.Length)];
+            (_sorted, _sequences) = (new int[2 * _included.Count], new ulong[2 * _included.Count]);
 
         Span<int> next = _sizes.Count <= 256 ? stackalloc int[_sizes.Count] : new int[_sizes.Count];
         for (var group = 1; group < next.Length; group++)
             next[group] = next[group - 1] + _sizes[group - 1];
 
-        foreach (var (group, message) in _included)
-            _sorted[next[group]++] = message;
+        foreach (var (group, place) in _included)
+        {
+            var index = next[group]++;
+            (_sorted[index], _sequences[index]) = (place, window.EntryAt(place).Range.First);
+        }
 
         var start = 0;
         foreach (var size in _sizes)
         {
-            var ofStream = _sorted.AsSpan(start, size);
-            if (!IsSorted(ofStream))
-                ofStream.Sort(static (left, right) => left.Sequence.CompareTo(right.Sequence));
+            if (!IsSorted(_sequences.AsSpan(start, size)))
+                _sequences.AsSpan(start, size).Sort(_sorted.AsSpan(start, size));
 
             start += size;
         }
     }
 
-    private static bool IsSorted(ReadOnlySpan<HeldMessage> messages)
+    private static bool IsSorted(ReadOnlySpan<ulong> sequences)
     {
-        for (var i = 1; i < messages.Length; i++)
+        for (var i = 1; i < sequences.Length; i++)
         {
-            if (messages[i].Sequence < messages[i - 1].Sequence)
+            if (sequences[i] < sequences[i - 1])
                 return false;
         }
 
@@ -112,52 +117,56 @@ internal sealed class DigestBuilder
     }
 
     /// <summary>Lists the messages of one stream, with a separate entry for each group of similar age.</summary>
-    private void Name(ReadOnlySpan<HeldMessage> messages, Instant now)
+    private void Name(MessageRing window, ReadOnlySpan<int> places, Instant now)
     {
-        if (messages.Length == 1)
+        var (first, youngest, oldest) = (0, long.MaxValue, 0L);
+        for (var i = 0; i < places.Length; i++)
         {
-            var message = messages[0];
-            _streams.Add(new StreamRanges(message.Stream, Millis(message.AgeAt(now).TotalMilliseconds), message.Alone));
-            return;
-        }
-
-        var (youngest, oldest) = (double.MaxValue, 0.0);
-        foreach (var message in messages)
-        {
-            var age = message.AgeAt(now).TotalMilliseconds;
-            if (_ranges.Count > 0 && Math.Max(oldest, age) - Math.Min(youngest, age) > Math.Max(LeastSpread.TotalMilliseconds, Math.Min(youngest, age) / SpreadShare))
+            var age = window.EntryAt(places[i]).AgeAt(now).Ticks;
+            var (least, most) = (Math.Min(youngest, age), Math.Max(oldest, age));
+            if (i > first && most - least > Math.Max(LeastSpread.Ticks, least / SpreadShare))
             {
-                Close(messages[0].Stream, youngest, oldest);
-                (youngest, oldest) = (double.MaxValue, 0);
+                AddEntry(window, places[first..i], youngest, oldest);
+                (first, least, most) = (i, age, age);
             }
 
-            (youngest, oldest) = (Math.Min(youngest, age), Math.Max(oldest, age));
-            var range = message.Range;
+            (youngest, oldest) = (least, most);
+        }
+
+        AddEntry(window, places[first..], youngest, oldest);
+    }
+
+    private void AddEntry(MessageRing window, ReadOnlySpan<int> places, long youngestTicks, long oldestTicks)
+    {
+        ref readonly var first = ref window.EntryAt(places[0]);
+        _streams.Add(new StreamRanges(first.Stream, Millis(oldestTicks), places.Length == 1 ? first.Alone : RangesOf(window, places))
+        {
+            NewestAgeMillis = oldestTicks - youngestTicks > LeastSpread.Ticks ? Millis(youngestTicks) : 0,
+        });
+    }
+
+    private SequenceRange[] RangesOf(MessageRing window, ReadOnlySpan<int> places)
+    {
+        _ranges.Clear();
+        foreach (var place in places)
+        {
+            var range = window.EntryAt(place).Range;
             if (_ranges.Count > 0 && _ranges[^1].Last + 1 == range.First)
                 _ranges[^1] = _ranges[^1] with { Last = range.Last };
             else
                 _ranges.Add(range);
         }
 
-        Close(messages[0].Stream, youngest, oldest);
+        return [.. _ranges];
     }
 
-    private void Close(in StreamId stream, double youngest, double oldest)
-    {
-        var isSpread = oldest - youngest > LeastSpread.TotalMilliseconds;
-        _streams.Add(new StreamRanges(stream, Millis(oldest), _ranges.ToArray()) { NewestAgeMillis = isSpread ? Millis(youngest) : 0 });
-        _ranges.Clear();
-    }
+    private static uint Millis(long ticks) => (uint)Math.Clamp(ticks / TimeSpan.TicksPerMillisecond, 1, uint.MaxValue);
 
-    private static uint Millis(double age) => (uint)Math.Clamp(age, 1, uint.MaxValue);
-
-    private void Clear(int used)
+    private void Clear()
     {
-        _suitable.Clear();
         _groups.Clear();
         _sizes.Clear();
         _included.Clear();
         _streams.Clear();
-        _sorted.AsSpan(0, used).Clear();
     }
 }

@@ -157,7 +157,11 @@ internal sealed class MessageFetcher
         var isDistrusted = _memory.Scores.IsDistrusted(from.Id, turn.Now);
         for (var i = 0; i < streams.Count; i++)
         {
+            // Nearly every entry is one range that this peer has.
             var stream = streams[i];
+            if (stream.Ranges is [var only] && !_memory.TryNextMissing(stream.Stream, only.First, only.Last, onlyLater: false, out _))
+                continue;
+
             var bornAt = receivedAt + -TimeSpan.FromMilliseconds(stream.AgeMillis);
             var onlyLater = !_catchesUp && _memory.StartedAt is { } startedAt && IsFromBefore(startedAt, stream, receivedAt);
             for (var j = 0; j < stream.Ranges.Count; j++)

@@ -32,8 +32,9 @@ internal static class PartnerChoice
         if (table.Count == 0)
             return AnyLinked(neighbours, random);
 
+        // Sort only as many as this turn needs.
         var closest = new Closest();
-        var found = table.Closest(table.Self, closest, skipSuspects: true);
+        var found = table.Closest(table.Self, closest[..Math.Min(turn + 1, NearContacts)], skipSuspects: true);
         return found == 0 ? null : closest[turn % found];
     }
 

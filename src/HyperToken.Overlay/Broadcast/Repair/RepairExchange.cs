@@ -328,7 +328,7 @@ internal sealed class RepairExchange : IPeerFeature
             return;
 
         _answered!.Answer(leaf, turn.Now);
-        Send(leaf, new DigestFrame(_digests.Build(lacking, turn.Now), WantsReply: false), turn.Output);
+        Send(leaf, new DigestFrame(_digests.Build(_memory.Window, lacking, turn.Now), WantsReply: false), turn.Output);
     }
 
     private void Send(Contact to, DigestFrame digest, IPeerOutput output)

@@ -20,7 +20,6 @@ internal sealed class SenderLack
 
     // The first and last entry of each stream in the current digest.
     private readonly Dictionary<StreamId, (int First, int End)> _places = [];
-    private readonly List<HeldMessage> _suitable = [];
 
     /// <summary>Whether a digest of the latest messages lacks one that arrived here some seconds ago.</summary>
     /// <param name="digest">The digest.</param>
@@ -36,14 +35,14 @@ internal sealed class SenderLack
             sender ?? PlanSet.All).Count > 0;
     }
 
-    /// <summary>Returns the messages that arrived here some seconds ago and are missing in a digest, oldest first.</summary>
+    /// <summary>Returns the ascending indexes of the messages that arrived here some seconds ago and that a digest lacks.</summary>
     /// <param name="digest">The digest.</param>
     /// <param name="window">The messages that this peer has.</param>
     /// <param name="since">The start of the time that the digest covers.</param>
     /// <param name="most">The maximum number of messages to return.</param>
     /// <param name="now">The current time.</param>
     /// <param name="sender">The digest's sender. Messages in a form that it does not take are not missing.</param>
-    public IReadOnlyList<HeldMessage> Find(
+    public IReadOnlyList<int> Find(
         DigestFrame digest, MessageRing window, Instant since, int most, Instant now, Recipient? sender = null) =>
         Find(digest, window, window.FirstSince(since), most, now, sender ?? PlanSet.All);
 
@@ -62,18 +61,19 @@ internal sealed class SenderLack
         return lag;
     }
 
-    private IReadOnlyList<HeldMessage> Find(DigestFrame digest, MessageRing window, int first, int most, Instant now, Recipient sender)
+    private IReadOnlyList<int> Find(DigestFrame digest, MessageRing window, int first, int most, Instant now, Recipient sender)
     {
         var before = now + -Youngest;
-        window.Collect(first, window.FirstSince(before), sender, _suitable);
-        if (_suitable.Count == 0)
+        var end = window.FirstSince(before);
+        if (first >= end)
             return [];
 
         Index(digest.Streams);
-        List<HeldMessage>? lacking = null;
-        foreach (var message in _suitable)
+        List<int>? lacking = null;
+        for (var place = first; place < end; place++)
         {
-            if (Holds(digest.Streams, message))
+            ref readonly var message = ref window.EntryAt(place);
+            if (!message.IsFor(sender) || Holds(digest.Streams, message))
                 continue;
 
             // Messages may arrive late at the sender, for example on a busy machine. They are not missing, so allow for its delay.
@@ -83,10 +83,9 @@ internal sealed class SenderLack
             if (message.ReceivedAt >= before || lacking?.Count >= most)
                 break;
 
-            (lacking ??= []).Add(message);
+            (lacking ??= []).Add(place);
         }
 
-        _suitable.Clear();
         _places.Clear();
         return lacking ?? [];
     }
@@ -102,15 +101,16 @@ internal sealed class SenderLack
         var count = 0;
         for (var place = Math.Max(0, window.Count - Sample); place < window.Count; place++)
         {
-            if (!_places.TryGetValue(window[place].Stream, out var places))
+            ref readonly var message = ref window.EntryAt(place);
+            if (!_places.TryGetValue(message.Stream, out var places))
                 continue;
 
             for (var i = places.First; i < places.End; i++)
             {
-                if (streams[i].Ranges.Count == 0 || streams[i].Ranges[0].First != window[place].Sequence)
+                if (streams[i].Ranges.Count == 0 || streams[i].Ranges[0].First != message.Range.First)
                     continue;
 
-                var later = TimeSpan.FromMilliseconds(streams[i].AgeMillis) - window[place].AgeAt(at);
+                var later = TimeSpan.FromMilliseconds(streams[i].AgeMillis) - message.AgeAt(at);
                 lags[count++] = isOfSender ? -later : later;
                 break;
             }
@@ -138,7 +138,7 @@ internal sealed class SenderLack
         }
     }
 
-    private bool Holds(IReadOnlyList<StreamRanges> streams, HeldMessage message)
+    private bool Holds(IReadOnlyList<StreamRanges> streams, in RingEntry message)
     {
         if (!_places.TryGetValue(message.Stream, out var places))
             return false;

@@ -1,0 +1,36 @@
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Overlay.Broadcast.Repair;
+
+/// <summary>
+/// A kept message with all that a digest says about it, noted once when it arrives. A peer goes through its latest messages several
+/// times a second, and reading the messages themselves would cost cache misses for each.
+/// </summary>
+internal readonly struct RingEntry(HeldMessage message)
+{
+    private readonly EnvelopeNames _names = message.Names;
+    private readonly ushort _tenthsBefore = message.TenthsBefore;
+    private readonly bool _isForAll = message.Form == MessageForm.Whole;
+
+    public HeldMessage Message { get; } = message;
+
+    /// <summary>The hash code of the id, so that a search reads only the message that it finds.</summary>
+    public int Hash { get; } = message.Id.GetHashCode();
+
+    public Instant ReceivedAt { get; } = message.ReceivedAt;
+
+    public MessageId Id => _names.Id;
+
+    public StreamId Stream => _names.Stream;
+
+    public SequenceRange Range => _names.Range;
+
+    /// <inheritdoc cref="EnvelopeNames.Alone"/>
+    public SequenceRange[] Alone => _names.Alone;
+
+    /// <inheritdoc cref="HeldMessage.IsFor"/>
+    public bool IsFor(Recipient contact) => _isForAll || Message.IsFor(contact);
+
+    /// <inheritdoc cref="HeldMessage.AgeAt"/>
+    public TimeSpan AgeAt(Instant now) => now - ReceivedAt + HeldMessage.FromTenths(_tenthsBefore);
+}
