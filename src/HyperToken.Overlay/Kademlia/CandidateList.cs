@@ -7,6 +7,7 @@ internal sealed class CandidateList(PeerId target, int capacity)
 {
     private readonly PeerId _target = target;
     private LookupCandidate[] _candidates = new LookupCandidate[Math.Max(1, capacity)];
+    private int _lastPlace;
 
     public PeerId Target => _target;
 
@@ -56,15 +57,14 @@ internal sealed class CandidateList(PeerId target, int capacity)
     private int PlaceOf(in PeerId id)
     {
         var candidates = All;
-        var (distance, place) = (DistanceOf(id), 0);
+        var distance = DistanceOf(id);
 
-        // A branch-free binary search: with random ids the processor would predict half of the branches wrongly.
-        for (var left = candidates.Length; left > 0; left /= 2)
-        {
-            var isCloser = candidates[place + (left / 2)].Distance < distance ? 1 : 0;
-            place += isCloser * (left - (left / 2));
-        }
+        // Answers are sorted, so going on from the last search merges one in a single pass.
+        var place = _lastPlace < candidates.Length && candidates[_lastPlace].Distance < distance ? _lastPlace : 0;
+        while (place < candidates.Length && candidates[place].Distance < distance)
+            place++;
 
+        _lastPlace = place;
         for (; place < candidates.Length && candidates[place].Distance == distance; place++)
         {
             var known = candidates[place].Contact;

@@ -24,7 +24,6 @@ public sealed class NodeLookup
     private TimeSpan? _longestAnswer;
     private Instant? _firstAnswerAt;
     private Instant _lateAnswerAt = Instant.Never;
-    private Instant? _deadline = Instant.Never;
 
     /// <summary>Prepares a lookup. <see cref="TryNext"/> returns the contacts to query.</summary>
     /// <param name="self">The searching peer. It never becomes a candidate.</param>
@@ -76,7 +75,7 @@ public sealed class NodeLookup
     internal IEnumerable<Contact> Spared => Pace is { NeedsEverybody: false } ? _candidates.ContactsIn(CandidateState.Late) : [];
 
     /// <summary>The earliest time-out of a query, at which <see cref="Advance(Instant, ICollection{Contact})"/> has to be called.</summary>
-    public Instant NextDeadline => _deadline ??= EarliestTimeOut();
+    public Instant NextDeadline => EarliestTimeOut();
 
     /// <summary>
     /// The number of contacts remembered. It is bounded by <see cref="KademliaSettings.MaxCandidates"/> contacts still to
@@ -104,7 +103,6 @@ public sealed class NodeLookup
         ref var candidate = ref _candidates[index];
         (candidate.State, candidate.AskedAt) = (CandidateState.InFlight, now);
         _inFlight++;
-        _deadline = null;
         Queries++;
         contact = candidate.Contact;
         return true;
@@ -177,7 +175,7 @@ public sealed class NodeLookup
 
             if (IsRepeatDue(candidate))
             {
-                (candidate.IsRepeated, candidate.LateSince, _deadline) = (true, now, null);
+                (candidate.IsRepeated, candidate.LateSince) = (true, now);
                 _repeated++;
                 Queries++;
                 repeated.Add(candidate.Contact);
@@ -279,7 +277,6 @@ public sealed class NodeLookup
             _inFlight--;
 
         _candidates[index].State = state;
-        _deadline = null;
     }
 
     private Instant EarliestTimeOut()

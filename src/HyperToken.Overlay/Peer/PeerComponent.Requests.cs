@@ -16,7 +16,7 @@ public sealed partial class PeerComponent
     internal OwnMessages Messages => _messages;
 
     /// <inheritdoc cref="BroadcastRouter.Unsent"/>
-    internal int Unsent => _broadcasts.Unsent;
+    internal int Unsent => _memory.Unsent?.Count ?? 0;
 
     /// <inheritdoc cref="BroadcastRouter.PackDueAt"/>
     internal Instant PackDueAt => Unsent == 0 ? Instant.Never : _broadcasts.PackDueAt(IsAlone && !_settings.HasLogFile ? LingerAlone : _settings.Broadcast.Linger);

@@ -21,6 +21,7 @@ public sealed partial class PeerComponent
 {
     private readonly PeerSettings _settings;
     private readonly PeerNeighbours _neighbours;
+    private readonly MessageMemory _memory;
     private readonly Membership _membership;
     private readonly LookupStarter _lookups;
     private readonly SeenContacts _seenContacts;
@@ -58,7 +59,7 @@ public sealed partial class PeerComponent
         _messages = new OwnMessages(self.Id, incarnation, settings.Broadcast);
         seen ??= new SeenCache(settings.Broadcast.SeenWindow, settings.Broadcast.SeenCapacity);
         _neighbours = new PeerNeighbours(NeighbourSnapshot.Empty(self.Id, settings.Kademlia.K));
-        memory ??= new MessageMemory(settings.Broadcast.Repair);
+        _memory = memory ??= new MessageMemory(settings.Broadcast.Repair);
         memory.Counters = Counters;
         scratch ??= new PeerScratch();
         _verifier = self.IsSigned ? new ContactVerifier(Counters) : null;

@@ -18,8 +18,6 @@ public sealed class LookupComponent
     private readonly LookupRequested _request;
     private readonly KademliaSettings _settings;
     private readonly RegionAnswers? _region;
-    private readonly List<Contact> _givenUp = [];
-    private readonly List<Contact> _repeated = [];
     private NodeLookup _lookup;
 
     /// <summary>Prepares a lookup; <see cref="Start"/> sends its first queries.</summary>
@@ -39,7 +37,7 @@ public sealed class LookupComponent
     public bool IsCompleted { get; private set; }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline => IsCompleted ? Instant.Never : _lookup.NextDeadline;
+    public Instant NextDeadline { get; private set; } = Instant.Never;
 
     /// <summary>Extracts the lookup's number from a request number. Every query carries the number of its lookup.</summary>
     public static uint NumberOf(ulong request) => (uint)request;
@@ -79,15 +77,14 @@ public sealed class LookupComponent
     public void Advance(Instant now, IPeerOutput output)
     {
         ArgumentNullException.ThrowIfNull(output);
-        _lookup.Advance(now, _givenUp, _repeated);
-        foreach (var contact in _repeated)
+        List<Contact> givenUp = [], repeated = [];
+        _lookup.Advance(now, givenUp, repeated);
+        foreach (var contact in repeated)
             Ask(contact, Number | IsRepeated, output);
 
-        _repeated.Clear();
-        foreach (var contact in _givenUp)
+        foreach (var contact in givenUp)
             GiveUp(contact, output);
 
-        _givenUp.Clear();
         Continue(now, output);
     }
 
@@ -109,11 +106,10 @@ public sealed class LookupComponent
             Ask(now, output);
         }
 
-        if (!_lookup.IsComplete)
-            return;
-
-        IsCompleted = true;
-        output.Signal(new LookupCompleted(Number, _request.Purpose, _lookup.Result()));
+        IsCompleted = _lookup.IsComplete;
+        NextDeadline = IsCompleted ? Instant.Never : _lookup.NextDeadline;
+        if (IsCompleted)
+            output.Signal(new LookupCompleted(Number, _request.Purpose, _lookup.Result()));
     }
 
     private void GiveUp(Contact contact, IPeerOutput output)

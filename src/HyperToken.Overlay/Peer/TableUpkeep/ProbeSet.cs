@@ -20,7 +20,7 @@ internal sealed class ProbeSet
     public bool HasRoom => (_byContact?.Count ?? 0) < _settings.MaxPings;
 
     /// <summary>The time-out of the oldest ping. If that ping was answered meanwhile, the host wakes up once in vain.</summary>
-    public Instant NextDeadline => _byDeadline?.TryPeek(out var oldest) == true ? oldest.Deadline : Instant.Never;
+    public Instant NextDeadline { get; private set; } = Instant.Never;
 
     public bool Contains(in PeerId contact) => _byContact?.ContainsKey(contact) == true;
 
@@ -33,6 +33,7 @@ internal sealed class ProbeSet
             return null;
 
         _byDeadline.Enqueue((now + _settings.PingTimeout, contact.Id, _lastRequest));
+        NoteDeadline();
         return _lastRequest;
     }
 
@@ -62,6 +63,7 @@ internal sealed class ProbeSet
             return false;
 
         _byDeadline.Dequeue();
+        NoteDeadline();
         _byContact!.Remove(oldest.Contact, out var probe);
         silent = probe.Contact;
         return true;
@@ -73,7 +75,12 @@ internal sealed class ProbeSet
                && _byDeadline.TryPeek(out var oldest)
                && (!_byContact!.TryGetValue(oldest.Contact, out var probe) || probe.Request != oldest.Request))
             _byDeadline.Dequeue();
+
+        NoteDeadline();
     }
+
+    /// <summary>Hosts read the deadline after every frame, and far fewer frames change it.</summary>
+    private void NoteDeadline() => NextDeadline = _byDeadline?.TryPeek(out var oldest) == true ? oldest.Deadline : Instant.Never;
 
     private readonly record struct Probe(Contact Contact, ulong Request, Instant SentAt);
 }
