@@ -80,7 +80,8 @@ public sealed class UnequalSettingsTests : IDisposable
         Assert.Equal(score, _carol.Memory.Scores.Of(_bob.Contact.Id, later));
     }
 
-    private static DigestFrame DigestOf(BroadcastFrame frame) => new([new StreamRanges(frame.Envelope.Stream, 1, [frame.Envelope.Range])], WantsReply: false);
+    private static DigestFrame DigestOf(BroadcastFrame frame) =>
+        new([new StreamRanges(frame.Envelope.Stream, 1, [frame.Envelope.Range])], WantsReply: false);
 
     private BroadcastFrame Unsigned()
     {

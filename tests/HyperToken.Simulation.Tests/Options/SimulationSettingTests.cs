@@ -83,7 +83,11 @@ public sealed class SimulationSettingTests
         var tried = Values.Select(row => (string)((object?[])row)[0]!).ToHashSet();
 
         Assert.Equal(tried.Order(), SimulationSettings.All.Select(setting => setting.Name).Order());
-        Assert.Equal(typeof(SimulationOptions).GetProperties(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic).Count(property => property.CanWrite), SimulationSettings.All.Count);
+
+        // K and Alpha only write ChosenK and ChosenAlpha, which are counted.
+        var options = typeof(SimulationOptions).GetProperties(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
+            .Where(property => property is { CanWrite: true, Name: not (nameof(SimulationOptions.K) or nameof(SimulationOptions.Alpha)) });
+        Assert.Equal(options.Count(), SimulationSettings.All.Count);
     }
 
     [Theory]
