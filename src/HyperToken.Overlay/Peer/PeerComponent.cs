@@ -21,6 +21,7 @@ public sealed partial class PeerComponent
 {
     private readonly PeerSettings _settings;
     private readonly PeerNeighbours _neighbours;
+    private readonly MessageMemory _memory;
     private readonly Membership _membership;
     private readonly LookupStarter _lookups;
     private readonly SeenContacts _seenContacts;
@@ -58,7 +59,7 @@ public sealed partial class PeerComponent
         _messages = new OwnMessages(self.Id, incarnation, settings.Broadcast);
         seen ??= new SeenCache(settings.Broadcast.SeenWindow, settings.Broadcast.SeenCapacity);
         _neighbours = new PeerNeighbours(NeighbourSnapshot.Empty(self.Id, settings.Kademlia.K));
-        memory ??= new MessageMemory(settings.Broadcast.Repair);
+        _memory = memory ??= new MessageMemory(settings.Broadcast.Repair);
         memory.Counters = Counters;
         scratch ??= new PeerScratch();
         _verifier = self.IsSigned ? new ContactVerifier(Counters) : null;
@@ -78,7 +79,7 @@ public sealed partial class PeerComponent
         _routes = new DirectRouter(self.Id, settings, seen, Counters) { Signer = _signer, Signatures = _signatures };
         _features = [_broadcasts, _repair, _routes, _records];
         _membership = new Membership(self.Id, settings, random, _lookups);
-        _seenContacts = new SeenContacts(settings.SeenFlushInterval);
+        _seenContacts = new SeenContacts(settings.SeenFlushInterval) { Conditions = _lookups.Conditions };
         _strategy = new ActiveStrategy(settings, Counters, _lookups, _records, _routes);
         Self = _strategy.StartsAsLeaf ? self.In(ContactMode.Leaf) : self;
         _neighbours.Role = _strategy.StartsAsLeaf ? RoleSnapshot.Unattached : null;
@@ -199,7 +200,7 @@ public sealed partial class PeerComponent
     /// <summary>Begins a turn that may not reach any feature. Its output holds back this peer's messages until they are signed.</summary>
     private Turn QuietTurn(Instant now, IPeerOutput output) => new(_neighbours, now, _signer?.Through(output) ?? output);
 
-    /// <summary>Updates this component's view of the table, the links, the role and the strategy.</summary>
+    /// <summary>Updates this component's view of the table, the links, failures, the role and the strategy.</summary>
     private void UpdateView(PeerSignal signal, Turn turn)
     {
         switch (signal)
@@ -219,6 +220,9 @@ public sealed partial class PeerComponent
                 break;
             case SendFailed failed:
                 _strategy.Mesh?.StopWaitingFor(failed.Contact.Id);
+                break;
+            case LookupCompleted lookup:
+                _lookups.Conditions.Completed(lookup.Result);
                 break;
             case RolePublished role:
                 _neighbours.Role = role.Snapshot;
