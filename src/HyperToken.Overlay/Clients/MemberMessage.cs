@@ -86,7 +86,8 @@ internal static class MemberMessage
     private static string TextOf(JsonElement text) =>
         text.ValueKind == JsonValueKind.String ? JsonText.Read(text) : throw new FormatException();
 
-    private static T? Read<T>(ClientMessage message, int maxBytes, Func<JsonElement, T?> read)
+    /// <summary>Parses a request, and returns null if it is too long or <paramref name="read"/> finds a wrong field.</summary>
+    public static T? Read<T>(ClientMessage message, int maxBytes, Func<JsonElement, T?> read)
         where T : class
     {
         if (message.Length > maxBytes)

@@ -10,12 +10,15 @@ internal sealed class ModuleRequests(RelaySettings settings, RelayCounters count
 {
     private const string Prefix = "relay:";
 
+    /// <summary>A page that forwards sends up to ten reports a second, and the network may bunch them.</summary>
+    private const int ReportsPerSecond = 15;
+
     public RelaySettings Settings { get; set; } = settings;
 
     /// <summary>The date at the host's time origin.</summary>
     public DateTimeOffset TimeOrigin { get; set; } = DateTimeOffset.UnixEpoch;
 
-    /// <summary>Adds to a client's welcome what only the module needs.</summary>
+    /// <summary>Adds to a client's welcome what only the module needs, and decides whether it takes part in forwarding.</summary>
     public ServerMessage Complete(ServerMessage welcome, RelayClient client, Instant now)
     {
         if (!client.HasModule && client.Key is null)
@@ -33,11 +36,12 @@ internal sealed class ModuleRequests(RelaySettings settings, RelayCounters count
         if (client.Traits.IsChecked)
             writer.Raw(",\"isChecked\":true"u8);
 
+        client.Forwarding = client.Traits.Forwarding;
         writer.Raw(",\"rateLimit\":"u8);
         if (Settings.RateLimit is var (maxMessages, window))
         {
             writer.Raw("{\"maxMessages\":"u8);
-            writer.Number(maxMessages);
+            writer.Number(maxMessages - ReserveForReports(client, maxMessages, window));
             writer.Raw(",\"windowMs\":"u8);
             writer.Number(window.TotalMilliseconds);
             writer.Raw("}}"u8);
@@ -72,5 +76,15 @@ internal sealed class ModuleRequests(RelaySettings settings, RelayCounters count
         }
 
         return true;
+    }
+
+    /// <summary>Returns the part of the rate limit that a page needs for forwarding. If that is over half, it does not take part.</summary>
+    private static int ReserveForReports(RelayClient client, int maxMessages, TimeSpan window)
+    {
+        var reports = (int)Math.Ceiling(window.TotalSeconds * ReportsPerSecond);
+        if (reports > maxMessages / 2)
+            client.Forwarding = ForwardingOffer.None;
+
+        return client.Forwarding == ForwardingOffer.None ? 0 : reports;
     }
 }

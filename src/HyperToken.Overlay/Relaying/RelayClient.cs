@@ -48,6 +48,9 @@ public sealed class RelayClient
     /// <summary>Whether it gets its room's news. After a loss of its connection, it gets none until it has named its positions.</summary>
     internal bool IsListening { get; set; }
 
+    /// <summary>Its part in forwarding, as far as the relay has accepted that for this connection.</summary>
+    internal ForwardingOffer Forwarding { get; set; }
+
     /// <summary>Its rights in its present room or the lobby, or null if the application decides nothing.</summary>
     internal RoomPermit? Permit { get; set; }
 
@@ -101,6 +104,9 @@ internal sealed record ClientTraits
 
     /// <summary>Whether it is code in the relay's own process. Nobody checks its permissions, and it never is a room's host.</summary>
     public bool IsServer { get; init; }
+
+    /// <summary>The part in forwarding that it offers.</summary>
+    public ForwardingOffer Forwarding { get; init; }
 
     /// <summary>The authenticated user, or empty.</summary>
     public string User { get; init; } = "";

@@ -187,7 +187,9 @@ public sealed class RelayComponent
     public bool TryKeep(RelayClient client, Instant now)
     {
         ArgumentNullException.ThrowIfNull(client);
-        return _sessions.TryKeep(client, now);
+        var isKept = _sessions.TryKeep(client, now);
+        _moves.EndForwarding(client, now);
+        return isKept;
     }
 
     /// <summary>Gives a client that has come back its id, its room, and what the relay has kept for it.</summary>
@@ -204,6 +206,7 @@ public sealed class RelayComponent
         if (!_sessions.TryResume(session, port, out var client, out var previous))
             return null;
 
+        _moves.EndForwarding(client, now);
         _greeter.WelcomeBack(client, now);
         if (previous is AwayPort away)
             away.HandOver(port);

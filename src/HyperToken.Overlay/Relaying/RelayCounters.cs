@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>What a relay has counted since it started. Every reason for dropping a message has its own counter.</summary>
@@ -68,6 +70,21 @@ public sealed class RelayCounters
     /// <summary>Posts that came a second time, because their authors had changed relays. They were not passed on.</summary>
     internal long PostsRepeated { get; set; }
 
+    /// <summary>Copies of news that pages have got from other pages, so that the relay did not have to send them.</summary>
+    internal long Forwarded { get; set; }
+
+    /// <summary>Copies of news that the relay has sent after all, because pages had not got them from other pages in time.</summary>
+    internal long ForwardingRepaired { get; set; }
+
+    /// <summary>Pages that no longer forward, because their links failed or they were slow.</summary>
+    internal long ForwardersReplaced { get; set; }
+
+    /// <summary>Failed links between pages. Immutable, because copies share it.</summary>
+    internal ImmutableDictionary<PageLinkFailure, long> PageLinksFailed { get; private set; } = [];
+
     /// <summary>Returns a copy for reports.</summary>
     public RelayCounters Copy() => (RelayCounters)MemberwiseClone();
+
+    internal void Count(PageLinkFailure cause) =>
+        PageLinksFailed = PageLinksFailed.SetItem(cause, PageLinksFailed.GetValueOrDefault(cause) + 1);
 }

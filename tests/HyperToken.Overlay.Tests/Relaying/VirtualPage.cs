@@ -10,11 +10,13 @@ namespace HyperToken.Overlay.Tests.Relaying;
 internal sealed class VirtualPage : IRoomClientOutput
 {
     private readonly VirtualNetwork _network;
+    private readonly Func<VirtualPage, IPageSocket>? _wrap;
     private Connection? _connection;
 
-    public VirtualPage(VirtualNetwork network, RelayMachine relay, RoomWish wish, ClientTraits? traits = null)
+    public VirtualPage(
+        VirtualNetwork network, RelayMachine relay, RoomWish wish, ClientTraits? traits = null, Func<VirtualPage, IPageSocket>? wrap = null)
     {
-        _network = network;
+        (_network, _wrap) = (network, wrap);
         Client = new RoomClient(wish, this, network.Random.NextBits);
         Traits = (traits ?? new ClientTraits()) with { CanBeMember = true, SkipsLobby = true };
         Connect(relay);
@@ -59,6 +61,7 @@ internal sealed class VirtualPage : IRoomClientOutput
         if (isNoticed)
             _connection!.Relay.Component.Disconnect(_connection.Client, _network.Now);
 
+        _connection?.Socket?.Close();
         _connection = null;
         Client.Disconnect();
     }
@@ -70,6 +73,10 @@ internal sealed class VirtualPage : IRoomClientOutput
     }
 
     public void Broadcast() => Client.Broadcast("number", Encoding.UTF8.GetBytes($"{++Broadcasts}"), _network.Now);
+
+    /// <summary>Broadcasts the next number with so many more bytes in a field beside it.</summary>
+    public void Broadcast(int padding) =>
+        Client.Broadcast("number", Encoding.UTF8.GetBytes($"{++Broadcasts},\"padding\":\"{new string('x', padding)}\""), _network.Now);
 
     public void Write(string key, string value) => Assert.True(Client.TryWrite(key, value, _network.Now.ToDate(DateTimeOffset.UnixEpoch)));
 
@@ -106,13 +113,15 @@ internal sealed class VirtualPage : IRoomClientOutput
 
         public Connection(VirtualPage page, RelayMachine relay)
         {
-            (_page, Relay) = (page, relay);
+            (_page, Relay, Socket) = (page, relay, page._wrap?.Invoke(page));
             Client = relay.Component.Connect(this, relay.Now);
         }
 
         public RelayMachine Relay { get; }
 
         public RelayClient Client { get; }
+
+        public IPageSocket? Socket { get; }
 
         public int ModuleVersion => 2;
 
@@ -123,7 +132,10 @@ internal sealed class VirtualPage : IRoomClientOutput
         public void Send(ReadOnlyMemory<byte> message, MessageFormat format, Urgency urgency) => Later(() =>
         {
             _page.Received++;
-            _page.Client.Receive(message, Relay.Now);
+            if (Socket is null)
+                _page.Client.Receive(message, Relay.Now);
+            else
+                Socket.Receive(message);
         });
 
         private void Later(Action arrive) => _page._network.After(Delay, () =>
@@ -132,4 +144,12 @@ internal sealed class VirtualPage : IRoomClientOutput
                 arrive();
         });
     }
+}
+
+/// <summary>Stands between one connection of a <see cref="VirtualPage"/> and its client.</summary>
+internal interface IPageSocket
+{
+    void Receive(ReadOnlyMemory<byte> message);
+
+    void Close();
 }

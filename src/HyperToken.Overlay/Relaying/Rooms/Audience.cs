@@ -11,6 +11,9 @@ internal sealed class Audience
 
     public IReadOnlyList<RelayClient> Members => _members;
 
+    /// <summary>Those that forward news for each other. Null until one has offered to.</summary>
+    public ForwardingTree? Tree { get; set; }
+
     public void Add(RelayClient client)
     {
         (client.Audience, client.Seat) = (this, _members.Count);
@@ -19,6 +22,8 @@ internal sealed class Audience
 
     public void Remove(RelayClient client)
     {
+        Tree?.Remove(client);
+
         // Move the last member to the free index.
         var last = _members[^1];
         _members[client.Seat] = last;

@@ -51,6 +51,9 @@ internal sealed class MemberRequests(
         (client.Permit, client.IsListening) = (permit, true);
         room.News.NoteNewcomer(client.Audience!);
         Welcome(client, room, request, hasLeft, heard);
+        if (client.Forwarding != ForwardingOffer.None)
+            (client.Audience!.Tree ??= new ForwardingTree(rooms.Forwarding)).Add(client, now);
+
         rooms.Settle(room, now);
         return null;
     }
@@ -59,6 +62,8 @@ internal sealed class MemberRequests(
     /// <returns>False if the message is none.</returns>
     public bool TryHandle(RelayClient client, ClientMessage message, RelayTurn turn)
     {
+        if (message.Type == ForwardingReport.Type && client.Forwarding != ForwardingOffer.None)
+            return TryTakeReport(client, message, turn.Now);
         if (client.Key is null || message.Type is not ("room:me" or "room:write"))
             return false;
 
@@ -173,6 +178,21 @@ internal sealed class MemberRequests(
         return hasLeft || !RoomState.IsPlausible(claimed, last)
             ? RoomState.StampAfter(last, now.ToDate(module.TimeOrigin), secrets())
             : Math.Max(claimed, room?.Members.Find(entry.Id)?.State.Rank ?? 0);
+    }
+
+    /// <summary>A report from outside a room is no error: the page may have left while it was on its way.</summary>
+    private bool TryTakeReport(RelayClient client, ClientMessage message, Instant now)
+    {
+        if (ForwardingReport.Read(message) is not { } report)
+            return false;
+
+        if (client.Audience?.Tree is { } tree)
+        {
+            tree.Take(client, report, now);
+            rooms.Settle(rooms.Find(client.Room!)!, now);
+        }
+
+        return true;
     }
 
     private void Change(RelayClient client, Room room, Profile profile, Instant now)

@@ -69,7 +69,13 @@ internal sealed class Room
     /// <summary>Equal at relays that have the same state for the room.</summary>
     public ulong Fingerprint => RoomState.HashOf(Code, State.Digest + (ulong)KeepState.Ticks);
 
-    public Instant NextDeadline => Instant.EarliestOf(News.NextDeadline, Members.NextDeadline, History.NextDeadline, EndsAt);
+    public Instant NextDeadline => Instant.EarliestOf(
+        News.NextDeadline,
+        News.Listing.Tree?.NextDeadline ?? Instant.Never,
+        News.Counting.Tree?.NextDeadline ?? Instant.Never,
+        Members.NextDeadline,
+        History.NextDeadline,
+        EndsAt);
 
     public static TimeSpan TimeOf(ulong milliseconds) => TimeSpan.FromMilliseconds((long)Math.Min(milliseconds, MaxKeepMilliseconds));
 

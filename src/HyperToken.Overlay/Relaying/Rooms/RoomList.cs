@@ -12,6 +12,8 @@ internal sealed class RoomList(RelaySettings settings, RelayCounters counters)
 
     public RoomBudget Budget { get; } = new(settings.Rooms);
 
+    public ForwardingContext Forwarding { get; } = new(settings.Rooms, counters);
+
     public IReadOnlyCollection<Room> All => _rooms.Values;
 
     /// <summary>If the host stores lasting rooms: the codes of those that have changed or ended since it has cleared this set.</summary>
@@ -46,6 +48,8 @@ internal sealed class RoomList(RelaySettings settings, RelayCounters counters)
         room.Members.Advance(now);
         room.History.Advance(now);
         room.News.Advance(now);
+        room.News.Listing.Tree?.Advance(room.Size, now);
+        room.News.Counting.Tree?.Advance(room.Size, now);
         var isOver = false;
         if (room.IsDeserted)
         {

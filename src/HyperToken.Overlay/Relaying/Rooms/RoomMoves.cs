@@ -59,6 +59,16 @@ internal sealed class RoomMoves(RoomList rooms, ClientList clients, PresencePubl
         rooms.Settle(room, now);
     }
 
+    /// <summary>A page's links to other pages end with its connection, even if it stays a member.</summary>
+    public void EndForwarding(RelayClient client, Instant now)
+    {
+        if (client.Audience?.Tree is not { } tree)
+            return;
+
+        tree.Remove(client);
+        rooms.Settle(rooms.Find(client.Room!)!, now);
+    }
+
     /// <summary>Removes clients of this relay that have left it, and tells the others in their rooms and in the lobby.</summary>
     public void Remove(IReadOnlyCollection<RelayClient> gone, Instant now)
     {

@@ -158,13 +158,21 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
         var news = writer.ToMessage();
         var urgency = isForAll || items.Exists(item => item.Urgency == Urgency.Certain) ? Urgency.Certain : Urgency.Broadcast;
         var onlyAuthor = !isForAll && items.TrueForAll(item => item.Author == items[0].Author) ? items[0].Author : null;
+        List<TreePage>? inTree = audience.Tree?.Sender.Admit(news, items.Count, urgency) == true ? [] : null;
         foreach (var client in audience.Members)
         {
             if (!isForAll && _direct?.Contains(client.Id) == true)
                 counters.Direct++;
-            else if (client.IsListening && client.Member!.Id != onlyAuthor)
+            else if (!client.IsListening || client.Member!.Id == onlyAuthor)
+                continue;
+            else if (inTree is not null && audience.Tree!.Find(client) is { } page)
+                inTree.Add(page);
+            else
                 client.Send(news, urgency);
         }
+
+        if (inTree is not null)
+            audience.Tree!.Sender.Send(news, inTree);
     }
 
     private readonly record struct NewsItem(ReadOnlyMemory<byte> Json, string? Author, Urgency Urgency, bool IsMemberChange);

@@ -8,7 +8,7 @@ namespace HyperToken.Overlay.Relaying;
 internal sealed class RoomPost
 {
     /// <summary>About how much memory a post takes beside its message.</summary>
-    private const int Overhead = 512;
+    public const int Overhead = 512;
 
     private readonly int _messageLength;
     private ReadOnlyMemory<byte> _item;

@@ -1,0 +1,50 @@
+namespace HyperToken.Overlay.Clients;
+
+/// <summary>Writes what a relay tells pages that forward for each other (docs/browser-protocol.md).</summary>
+internal static class ForwardingNotices
+{
+    /// <summary>Tells a page to connect to another.</summary>
+    public static ServerMessage Link(long link, bool isParent)
+    {
+        var writer = Begin("link"u8, link);
+        writer.Field(",\"isParent\":"u8, isParent);
+        return writer.ToMessage();
+    }
+
+    public static ServerMessage Unlink(long link) => Begin("unlink"u8, link).ToMessage();
+
+    /// <summary>Passes on WebRTC signalling from the other end of a link.</summary>
+    public static ServerMessage Signal(long link, string text)
+    {
+        var writer = Begin("signal"u8, link);
+        writer.Field(",\"text\":"u8, text);
+        return writer.ToMessage();
+    }
+
+    /// <summary>Takes the place of a payload that the page gets from its parent, and names the links on which to pass it on.</summary>
+    public static ServerMessage Expect(long payload, int length, string hash, IEnumerable<long> links)
+    {
+        var writer = Begin("expect"u8, payload);
+        writer.Field(",\"length\":"u8, length);
+        writer.Field(",\"hash\":"u8, hash);
+        return End(writer, links);
+    }
+
+    /// <summary>Says that the next message is a payload, and names the links on which to pass it on.</summary>
+    public static ServerMessage Copy(long payload, IEnumerable<long> links) => End(Begin("copy"u8, payload), links);
+
+    private static JsonWriter Begin(ReadOnlySpan<byte> kind, long number)
+    {
+        var writer = new JsonWriter(RoomNotices.Reserve);
+        writer.Raw("{\"type\":\"relay:forwarding\","u8);
+        writer.String(kind);
+        writer.Field(":"u8, number);
+        return writer;
+    }
+
+    private static ServerMessage End(JsonWriter writer, IEnumerable<long> links)
+    {
+        writer.Raw($",\"to\":[{string.Join(',', links)}]");
+        return writer.ToMessage();
+    }
+}

@@ -1,0 +1,69 @@
+using HyperToken.Overlay.Clients;
+
+namespace HyperToken.Overlay.Relaying;
+
+/// <summary>
+/// One message of a room's news on its way from page to page. The relay keeps it until each page has confirmed it or has been sent a
+/// copy, so no forwarder can lose it.
+/// </summary>
+internal sealed class ForwardedPayload(ServerMessage news, long offset, ForwardingContext context)
+{
+    private readonly HashSet<TreePage> _waiting = [];
+    private ServerMessage? _news = news;
+
+    public long Number { get; } = context.NextNumber();
+
+    public int Length { get; } = news.In(MessageFormat.Json).Length;
+
+    /// <summary>The bytes of all news before it.</summary>
+    public long Offset => offset;
+
+    /// <summary>News are written without a clock, so this is set when the room is settled.</summary>
+    public Instant SentAt { get; set; } = Instant.Never;
+
+    public bool IsKept => _waiting.Count > 0;
+
+    public void KeepFor(TreePage page)
+    {
+        context.KeptBytes += IsKept ? 0 : Length;
+        _waiting.Add(page);
+    }
+
+    public void Confirm(TreePage page)
+    {
+        if (TryRelease(page))
+            context.Counters.Forwarded++;
+    }
+
+    /// <summary>Sends a copy to a page, if that still waits for one.</summary>
+    public void Repair(TreePage page)
+    {
+        var copy = _news;
+        if (!TryRelease(page))
+            return;
+
+        context.Counters.ForwardingRepaired++;
+        page.Send(ForwardingNotices.Copy(Number, []));
+        page.Send(copy!);
+    }
+
+    public void RepairAll()
+    {
+        foreach (var page in _waiting.ToArray())
+            Repair(page);
+    }
+
+    private bool TryRelease(TreePage page)
+    {
+        if (!_waiting.Remove(page))
+            return false;
+
+        if (!IsKept)
+        {
+            context.KeptBytes -= Length;
+            _news = null;
+        }
+
+        return true;
+    }
+}

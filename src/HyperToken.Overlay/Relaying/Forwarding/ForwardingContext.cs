@@ -1,0 +1,37 @@
+namespace HyperToken.Overlay.Relaying;
+
+/// <summary>The numbers, limits and counters that all forwarding trees of a relay share.</summary>
+internal sealed class ForwardingContext(RoomSettings settings, RelayCounters counters)
+{
+    private const int MaxWindow = 4 << 20;
+    private const int MaxKeptBytes = 32 << 20;
+    private const int MaxDetail = 200;
+
+    private long _lastNumber;
+
+    public RelayCounters Counters => counters;
+
+    /// <summary>
+    /// How many bytes of news a page may fall behind while it waits for its parent. If the relay dies meanwhile, the page needs them
+    /// from another relay's history. The other half of that is for what is said while it reconnects.
+    /// </summary>
+    public int Window { get; } = Math.Min(settings.HistoryBytes / 2, MaxWindow);
+
+    /// <summary>The bytes of all payloads that are kept for repair.</summary>
+    public long KeptBytes { get; set; }
+
+    /// <summary>Lets the host log a failed link, with what the child's browser has said about it.</summary>
+    public Action<PageLink, PageLinkFailure, string>? OnFailure { get; set; }
+
+    public bool CanKeep(int length) => length <= Window && KeptBytes + length <= settings.Memory.Of(MaxKeptBytes);
+
+    /// <summary>Counts and logs a failure. A page has written the detail, so only one short line of it is logged.</summary>
+    public void NoteFailure(PageLink link, PageLinkFailure cause, string detail)
+    {
+        counters.Count(cause);
+        OnFailure?.Invoke(link, cause, string.Concat(detail.Take(MaxDetail).Where(letter => char.IsBetween(letter, ' ', '~'))));
+    }
+
+    /// <summary>Numbers a link or a payload. No number repeats, so a late report about one room means nothing in the next.</summary>
+    public long NextNumber() => ++_lastNumber;
+}

@@ -1,0 +1,142 @@
+using HyperToken.Overlay.Clients;
+
+namespace HyperToken.Overlay.Relaying;
+
+/// <summary>
+/// The pages of one <see cref="Audience"/> that pass large news on to each other. The relay is their standby: it watches each link,
+/// and sends the news itself where one fails. It keeps all time limits, because browsers slow down the timers of hidden pages.
+/// </summary>
+internal sealed class ForwardingTree
+{
+    /// <summary>In smaller rooms, each page sends its broadcasts to all others directly.</summary>
+    private const int MinRoomSize = 18;
+
+    // Checking and planning look at every page, so changes gather first.
+    private static readonly TimeSpan CheckPause = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan PlanPause = TimeSpan.FromSeconds(1);
+
+    /// <summary>Blame fades without an event, and a page may then forward again.</summary>
+    private static readonly TimeSpan MaxPlanPause = TimeSpan.FromMinutes(1);
+
+    private readonly Dictionary<RelayClient, TreePage> _pages = [];
+    private readonly ForwardingContext _context;
+    private readonly TreePlanner _planner;
+    private Instant _checkAt = Instant.Never;
+    private Instant _planAt = Instant.Never;
+    private bool _hasChanged;
+
+    public ForwardingTree(ForwardingContext context)
+    {
+        _context = context;
+        _planner = new TreePlanner(_pages.Values, context);
+        Sender = new PayloadSender(context);
+    }
+
+    public PayloadSender Sender { get; }
+
+    /// <summary>The time at which <see cref="Advance"/> has to be called next. Call it after each change, too.</summary>
+    public Instant NextDeadline => Instant.Min(_checkAt, _planAt);
+
+    public TreePage? Find(RelayClient client) => _pages.GetValueOrDefault(client);
+
+    public void Add(RelayClient client, Instant now)
+    {
+        _pages.Add(client, new TreePage(client, now));
+        _hasChanged = true;
+    }
+
+    /// <summary>Removes a client, if it is in the tree. It and its children get what they were waiting for.</summary>
+    public void Remove(RelayClient client)
+    {
+        if (!_pages.Remove(client, out var page))
+            return;
+
+        TreePlanner.Detach(page);
+        _hasChanged = true;
+    }
+
+    /// <summary>Takes a page's report. What it says about other links than its own is ignored: they may just have ended.</summary>
+    public void Take(RelayClient client, ForwardingReport report, Instant now)
+    {
+        if (Find(client) is not { } page)
+            return;
+
+        page.Uplink?.Confirm(report.Got);
+        foreach (var happened in report.Events)
+        {
+            if ((page.Uplink?.Id == happened.Link ? page.Uplink : page.Downlinks.Find(each => each.Id == happened.Link)) is { } link)
+                Take(page, link, happened, now);
+        }
+
+        if (report.Statistics is not { } statistics)
+            return;
+
+        page.Note(statistics);
+        _hasChanged |= page.Tier != PageTier.Leaf && page.Bandwidth < TreePage.Minima.MinBandwidth;
+    }
+
+    /// <summary>Does what is due.</summary>
+    public void Advance(int roomSize, Instant now)
+    {
+        if (Sender.StartTimeLimits(now))
+            CheckSoon(now);
+        if (_checkAt <= now)
+            Check(now);
+
+        if (roomSize < MinRoomSize || _pages.Count == 0)
+            (_planAt, _hasChanged) = (Instant.Never, true);
+        else if (_planAt <= now)
+            Plan(now);
+        else if (_hasChanged)
+            _planAt = Instant.Min(_planAt, now + PlanPause);
+    }
+
+    private void Take(TreePage page, PageLink link, PageLinkEvent happened, Instant now)
+    {
+        switch (happened.Kind)
+        {
+            case PageLinkEventKind.Signal:
+                _context.Counters.OverLimit += link.TrySignal(page, happened.Text) ? 0 : 1;
+                break;
+            case PageLinkEventKind.Open:
+                link.NoteOpen(page);
+                break;
+            case PageLinkEventKind.Closed when page == link.Child:
+                Fail(link, PageLinkFailure.Closed, happened.Text, now);
+                break;
+            case PageLinkEventKind.Corrupt when page == link.Child:
+                Fail(link, PageLinkFailure.Corrupt, happened.Text, now);
+                break;
+        }
+    }
+
+    private void CheckSoon(Instant now) => _checkAt = Instant.Min(_checkAt, now + CheckPause);
+
+    private void Check(Instant now)
+    {
+        _checkAt = Instant.Never;
+        foreach (var link in _pages.Values.Select(page => page.Uplink).OfType<PageLink>())
+        {
+            if (link.Deadline <= now)
+                Fail(link, PageLinkFailure.Late, detail: "", now);
+            else if (link.Deadline != Instant.Never)
+                CheckSoon(now);
+        }
+    }
+
+    private void Plan(Instant now)
+    {
+        _planner.Plan(now);
+        var retryAt = Instant.EarliestOf(_pages.Values, page => page.RetryAt > now ? page.RetryAt : Instant.Never);
+        (_planAt, _hasChanged) = (Instant.Max(now + PlanPause, Instant.Min(retryAt, now + MaxPlanPause)), false);
+        CheckSoon(now);
+    }
+
+    private void Fail(PageLink link, PageLinkFailure failure, string detail, Instant now)
+    {
+        _context.NoteFailure(link, link.IsOpen ? failure : PageLinkFailure.Unreachable, detail);
+        link.Child.NoteFailure(link, now);
+        link.End();
+        _hasChanged = true;
+    }
+}

@@ -1,0 +1,88 @@
+using System.Security.Cryptography;
+using HyperToken.Overlay.Clients;
+
+namespace HyperToken.Overlay.Relaying;
+
+/// <summary>Sends large news down one tree: the hash to pages that a parent can serve, and the news themselves to the others.</summary>
+internal sealed class PayloadSender(ForwardingContext context)
+{
+    /// <summary>For shorter news, a hash and a confirmation cost the relay more work than the bytes do.</summary>
+    private const int MinBytes = 16 << 10;
+
+    private readonly Queue<ForwardedPayload> _kept = [];
+    private readonly List<ForwardedPayload> _untimed = [];
+    private long _start;
+    private long _end;
+
+    /// <summary>Counts the next news, of any length. Pages that would fall too far behind get what they wait for.</summary>
+    /// <returns>Whether to forward these news with <see cref="Send"/>.</returns>
+    public bool Admit(ServerMessage news, int items, Urgency urgency)
+    {
+        var length = news.In(MessageFormat.Json).Length;
+        (_start, _end) = (_end, _end + length + (items * RoomPost.Overhead));
+        while (_kept.TryPeek(out var oldest) && (!oldest.IsKept || _end - oldest.Offset > context.Window))
+            _kept.Dequeue().RepairAll();
+
+        // A slow page may lose other news, and must not be made to wait for them.
+        return urgency == Urgency.Certain && length >= MinBytes && context.CanKeep(length);
+    }
+
+    /// <summary>Sends the news that were admitted last.</summary>
+    public void Send(ServerMessage news, IReadOnlyList<TreePage> receivers)
+    {
+        var payload = new ForwardedPayload(news, _start, context);
+        var (pages, links) = FindRoutes(receivers, payload.Length);
+        var hash = links.Count > 0 ? Convert.ToBase64String(SHA256.HashData(news.In(MessageFormat.Json).Span)) : "";
+        var forLeaves = ForwardingNotices.Expect(payload.Number, payload.Length, hash, []);
+        foreach (var page in pages.OrderByDescending(page => page.Tier))
+        {
+            var onward = page.Downlinks.Where(links.Contains).Select(link => link.Id).ToArray();
+            if (page.Uplink is { } uplink && links.Contains(uplink))
+            {
+                uplink.Owe(payload);
+                page.Send(onward.Length > 0 ? ForwardingNotices.Expect(payload.Number, payload.Length, hash, onward) : forLeaves);
+                continue;
+            }
+
+            if (onward.Length > 0)
+                page.Send(ForwardingNotices.Copy(payload.Number, onward));
+
+            page.Send(news);
+        }
+
+        if (!payload.IsKept)
+            return;
+
+        _kept.Enqueue(payload);
+        _untimed.Add(payload);
+    }
+
+    /// <summary>Starts the time limits of what was sent since the last call.</summary>
+    /// <returns>False if nothing was.</returns>
+    public bool StartTimeLimits(Instant now)
+    {
+        var hasSent = _untimed.Count > 0;
+        foreach (var payload in _untimed)
+            payload.SentAt = now;
+
+        _untimed.Clear();
+        return hasSent;
+    }
+
+    /// <summary>A forwarder gets news for its children even if it has them already, as their author does. Pages skip repetitions.</summary>
+    private (HashSet<TreePage> Pages, HashSet<PageLink> Links) FindRoutes(IReadOnlyList<TreePage> receivers, int length)
+    {
+        var (pages, links) = (new HashSet<TreePage>(), new HashSet<PageLink>());
+        foreach (var receiver in receivers)
+        {
+            var page = receiver;
+            while (pages.Add(page) && page.Uplink is { IsOpen: true } link && link.OwedBytes + length <= context.Window)
+            {
+                links.Add(link);
+                page = link.Parent;
+            }
+        }
+
+        return (pages, links);
+    }
+}

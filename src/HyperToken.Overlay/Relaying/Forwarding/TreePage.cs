@@ -1,0 +1,92 @@
+using HyperToken.Overlay.Clients;
+using HyperToken.Overlay.Supernode;
+
+namespace HyperToken.Overlay.Relaying;
+
+/// <summary>A page in a <see cref="ForwardingTree"/>: its place, and how well it has done.</summary>
+internal sealed class TreePage(RelayClient client, Instant since)
+{
+    /// <summary>Visits are shorter than the lives of peers, and a leaf has only one link.</summary>
+    public static readonly SupernodeMinima Minima = new() { MinUptime = TimeSpan.FromMinutes(5), MinConnections = 1 };
+
+    /// <summary>One complaint stays below this, so a single liar removes no forwarder that serves others.</summary>
+    private const double MaxBlame = 1.4;
+
+    private static readonly TimeSpan HalfLife = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan MaxRetryPause = TimeSpan.FromMinutes(10);
+
+    private FadingCount _blame;
+    private FadingCount _lostParents;
+    private double _loss;
+
+    public RelayClient Client => client;
+
+    public PageTier Tier { get; set; }
+
+    /// <summary>The link from its parent. While there is no open one, the relay sends it everything.</summary>
+    public PageLink? Uplink { get; set; }
+
+    public List<PageLink> Downlinks { get; } = [];
+
+    /// <summary>The id of the parent whose link has failed last.</summary>
+    public string? FailedParent { get; private set; }
+
+    /// <summary>The time from which it may get a parent again.</summary>
+    public Instant RetryAt { get; private set; }
+
+    /// <summary>In bytes per second. Only forwarding measures it, so others are assumed to have the minimum.</summary>
+    public double Bandwidth { get; private set; } = Minima.MinBandwidth;
+
+    public bool MayForward(Instant now) => client.Forwarding == ForwardingOffer.Forward && _blame.At(now) < MaxBlame;
+
+    /// <summary>Uptime, links and failures are what the relay has seen. The page's word counts only for bandwidth and loss.</summary>
+    public double Score(Instant now)
+    {
+        var failureRate = _loss + _blame.At(now) + (_lostParents.At(now) / 4);
+        var links = Downlinks.Count(link => link.IsOpen) + (Uplink?.IsOpen == true ? 1 : 0);
+        return SupernodeScore.Of(new NodeStats(now - since, Bandwidth, failureRate, links), Minima);
+    }
+
+    public void Note(PageStatistics statistics) => (Bandwidth, _loss) = (statistics.Bandwidth ?? Bandwidth, statistics.Loss);
+
+    /// <summary>
+    /// Notes that its uplink has failed. The relay cannot see which end is at fault. So the parent is blamed, but the more often a
+    /// child fails, the less that counts, and the longer the child waits for the next parent.
+    /// </summary>
+    public void NoteFailure(PageLink link, Instant now)
+    {
+        var parent = link.Parent;
+        _lostParents = _lostParents.Plus(1, now);
+        var failures = _lostParents.At(now);
+
+        // Many pairs of pages cannot connect although each reaches others.
+        var servesOthers = parent.Downlinks.Exists(other => other != link && other.IsOpen);
+        if (!servesOthers || (link.IsOpen && FailedParent != parent.Client.Id))
+            parent._blame = parent._blame.Plus(1 / failures, now);
+
+        FailedParent = parent.Client.Id;
+        RetryAt = now + TimeSpan.FromSeconds(Math.Min(Math.Pow(4, failures - 1), MaxRetryPause.TotalSeconds));
+    }
+
+    public void Send(ServerMessage message)
+    {
+        // The next connection of a page that is away knows nothing of the links and payloads of this one.
+        if (client.IsListening)
+            client.Send(message, Urgency.Certain);
+    }
+
+    private readonly record struct FadingCount(double Value, Instant Since)
+    {
+        public double At(Instant now) => Value * Math.Pow(0.5, (now - Since) / HalfLife);
+
+        public FadingCount Plus(double amount, Instant now) => new(At(now) + amount, now);
+    }
+}
+
+/// <summary>The relay sends to roots, roots to branches, and branches to leaves. Fixed tiers rule out cycles and long paths.</summary>
+internal enum PageTier
+{
+    Leaf,
+    Branch,
+    Root,
+}

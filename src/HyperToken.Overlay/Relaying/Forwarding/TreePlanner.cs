@@ -1,0 +1,88 @@
+namespace HyperToken.Overlay.Relaying;
+
+/// <summary>
+/// Chooses the forwarders of one tree by their score, and gives each page a parent. A forwarder stays while it does its job, because
+/// each change costs new connections, and the relay's bandwidth until they are open.
+/// </summary>
+internal sealed class TreePlanner(IReadOnlyCollection<TreePage> pages, ForwardingContext context)
+{
+    /// <summary>A forwarder uploads each broadcast at most so many times.</summary>
+    public const int FanOut = 6;
+
+    private const int PagesPerBranch = 1 + FanOut;
+    private const int PagesPerRoot = 1 + (FanOut * PagesPerBranch);
+
+    public void Plan(Instant now)
+    {
+        foreach (var page in pages.Where(page => page.Tier != PageTier.Leaf && !page.MayForward(now)))
+            Dismiss(page);
+
+        // Where few pages may forward, a root without branches would save nothing.
+        var willing = pages.Where(page => page.MayForward(now)).ToArray();
+        var roots = Math.Min(DivideUp(pages.Count, PagesPerRoot), DivideUp(willing.Length - 1, PagesPerBranch));
+        var candidates = new Queue<TreePage>(willing.Where(page => page.Tier == PageTier.Leaf).OrderByDescending(page => page.Score(now)));
+        Staff(PageTier.Root, roots, candidates);
+        Staff(PageTier.Branch, DivideUp(pages.Count - roots, PagesPerBranch), candidates);
+        Connect(PageTier.Root, PageTier.Branch, now);
+        Connect(PageTier.Branch, PageTier.Leaf, now);
+    }
+
+    /// <summary>Ends all links of a page.</summary>
+    public static void Detach(TreePage page)
+    {
+        page.Uplink?.End();
+        while (page.Downlinks is [.., var last])
+            last.End();
+    }
+
+    private static int DivideUp(int count, int size) => (count + size - 1) / size;
+
+    private static void Move(TreePage page, PageTier tier)
+    {
+        Detach(page);
+        page.Tier = tier;
+    }
+
+    private void Dismiss(TreePage page)
+    {
+        context.Counters.ForwardersReplaced++;
+        Move(page, PageTier.Leaf);
+    }
+
+    private void Staff(PageTier tier, int wanted, Queue<TreePage> candidates)
+    {
+        // A surplus stays up to a point, so that a room whose size swings is not rebuilt each time.
+        var present = pages.Where(page => page.Tier == tier).OrderByDescending(page => page.Downlinks.Count).ToArray();
+        foreach (var page in present.Skip(2 * wanted))
+            Move(page, PageTier.Leaf);
+        for (var count = present.Length; count < wanted && candidates.TryDequeue(out var best); count++)
+            Move(best, tier);
+
+        foreach (var slow in present.Where(page => page.Tier == tier && page.Bandwidth < TreePage.Minima.MinBandwidth))
+        {
+            if (!candidates.TryPeek(out var best) || best.Bandwidth <= 2 * slow.Bandwidth)
+                continue;
+
+            Dismiss(slow);
+            Move(candidates.Dequeue(), tier);
+        }
+    }
+
+    /// <summary>Gives each orphan the parent with the fewest children, and if possible not the one that has just failed it.</summary>
+    private void Connect(PageTier upper, PageTier lower, Instant now)
+    {
+        var parents = new PriorityQueue<TreePage, int>(
+            pages.Where(page => page.Tier == upper && page.Downlinks.Count < FanOut).Select(page => (page, page.Downlinks.Count)));
+        foreach (var child in pages.Where(page => page.Tier == lower && page.Uplink is null && page.RetryAt <= now))
+        {
+            if (!parents.TryDequeue(out var parent, out var children))
+                return;
+            if (parent.Client.Id == child.FailedParent && parents.Count > 0)
+                parent = parents.DequeueEnqueue(parent, children);
+
+            PageLink.Begin(context.NextNumber(), parent, child, now);
+            if (parent.Downlinks.Count < FanOut)
+                parents.Enqueue(parent, parent.Downlinks.Count);
+        }
+    }
+}
