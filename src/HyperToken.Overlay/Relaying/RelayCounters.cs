@@ -64,7 +64,7 @@ public sealed class RelayCounters
     /// <summary>Requests to enter, publish or write that the application does not allow.</summary>
     internal long Forbidden { get; set; }
 
-    /// <summary>Requests for rooms, changes of <c>me</c> and writes that exceeded a limit of <see cref="RoomSettings"/>.</summary>
+    /// <summary>Requests for rooms, changes of <c>me</c>, writes and signals of forwarding pages that exceeded a limit.</summary>
     internal long OverLimit { get; set; }
 
     /// <summary>Posts that came a second time, because their authors had changed relays. They were not passed on.</summary>

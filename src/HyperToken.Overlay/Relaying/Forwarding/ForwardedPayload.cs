@@ -29,10 +29,15 @@ internal sealed class ForwardedPayload(ServerMessage news, long offset, Forwardi
         _waiting.Add(page);
     }
 
-    public void Confirm(TreePage page)
+    /// <summary>Notes that a page has it from its parent.</summary>
+    /// <returns>False if the page has been sent a copy meanwhile.</returns>
+    public bool Confirm(TreePage page)
     {
-        if (TryRelease(page))
-            context.Counters.Forwarded++;
+        if (!TryRelease(page))
+            return false;
+
+        context.Counters.Forwarded++;
+        return true;
     }
 
     /// <summary>Sends a copy to a page, if that still waits for one.</summary>

@@ -8,21 +8,32 @@ internal sealed class PageLink
     /// <summary>For both ends together. Two descriptions and their candidates take a fraction of it.</summary>
     private const int MaxSignalBytes = 64 << 10;
 
+    /// <summary>The window grows by one payload for so many that come in time.</summary>
+    private const int WindowGrowth = 8;
+
     private static readonly TimeSpan OpenLimit = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan MinPatience = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan MaxSendingTime = TimeSpan.FromSeconds(3);
 
     private readonly Queue<(ForwardedPayload Payload, TimeSpan Patience)> _owed = [];
     private readonly Instant _openBy;
+    private readonly int _maxWindow;
     private bool _isOpenAtParent;
     private bool _isOpenAtChild;
     private int _signalBytes;
+    private int _owedBytes;
+
+    /// <summary>The congestion window. Without it, an overloaded parent would upload only what the relay has already repaired.</summary>
+    private int _window;
 
     /// <summary>The longest patience since nothing was owed.</summary>
     private TimeSpan _patience;
 
-    private PageLink(long id, TreePage parent, TreePage child, Instant now) =>
-        (Id, Parent, Child, _openBy) = (id, parent, child, now + OpenLimit);
+    private PageLink(ForwardingContext context, TreePage parent, TreePage child, Instant now)
+    {
+        (Id, Parent, Child, _openBy) = (context.NextNumber(), parent, child, now + OpenLimit);
+        _window = _maxWindow = context.Window;
+    }
 
     public long Id { get; }
 
@@ -32,17 +43,16 @@ internal sealed class PageLink
 
     public bool IsOpen => _isOpenAtParent && _isOpenAtChild;
 
-    public int OwedBytes { get; private set; }
-
     /// <summary>The time at which the link has failed, unless it opens or delivers.</summary>
     public Instant Deadline => !IsOpen ? _openBy : _owed.TryPeek(out var owed) ? owed.Payload.SentAt + owed.Patience : Instant.Never;
 
     /// <summary>Tells two pages to connect.</summary>
-    public static void Begin(long id, TreePage parent, TreePage child, Instant now)
+    public static void Begin(ForwardingContext context, TreePage parent, TreePage child, Instant now)
     {
-        parent.Downlinks.Add(child.Uplink = new PageLink(id, parent, child, now));
-        parent.Send(ForwardingNotices.Link(id, isParent: true));
-        child.Send(ForwardingNotices.Link(id, isParent: false));
+        var link = child.Uplink = new PageLink(context, parent, child, now);
+        parent.Downlinks.Add(link);
+        parent.Send(ForwardingNotices.Link(link.Id, isParent: true));
+        child.Send(ForwardingNotices.Link(link.Id, isParent: false));
     }
 
     public void NoteOpen(TreePage end) => (end == Parent ? ref _isOpenAtParent : ref _isOpenAtChild) = true;
@@ -60,11 +70,13 @@ internal sealed class PageLink
         return true;
     }
 
+    public bool CanCarry(int length) => IsOpen && (_owedBytes == 0 || _owedBytes + length <= _window);
+
     /// <summary>Expects the parent to deliver a payload. Call it for the parent's own uplink first.</summary>
     public void Owe(ForwardedPayload payload)
     {
-        OwedBytes += payload.Length;
-        var seconds = Math.Min(OwedBytes * Parent.Downlinks.Count / TreePage.Minima.MinBandwidth, MaxSendingTime.TotalSeconds);
+        _owedBytes += payload.Length;
+        var seconds = Math.Min(_owedBytes * Parent.Downlinks.Count / TreePage.Minima.MinBandwidth, MaxSendingTime.TotalSeconds);
 
         // The parent's time begins when it would have been repaired, so that it is not blamed for its own parent.
         var patience = (Parent.Uplink?._patience ?? TimeSpan.Zero) + MinPatience + TimeSpan.FromSeconds(seconds);
@@ -79,8 +91,8 @@ internal sealed class PageLink
         while (_owed.TryPeek(out var owed) && owed.Payload.Number <= number)
         {
             _owed.Dequeue();
-            OwedBytes -= owed.Payload.Length;
-            owed.Payload.Confirm(Child);
+            _owedBytes -= owed.Payload.Length;
+            _window = owed.Payload.Confirm(Child) ? Math.Min(_window + (owed.Payload.Length / WindowGrowth), _maxWindow) : _window / 2;
         }
 
         if (_owed.Count == 0)

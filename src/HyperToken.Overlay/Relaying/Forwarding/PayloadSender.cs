@@ -70,13 +70,13 @@ internal sealed class PayloadSender(ForwardingContext context)
     }
 
     /// <summary>A forwarder gets news for its children even if it has them already, as their author does. Pages skip repetitions.</summary>
-    private (HashSet<TreePage> Pages, HashSet<PageLink> Links) FindRoutes(IReadOnlyList<TreePage> receivers, int length)
+    private static (HashSet<TreePage> Pages, HashSet<PageLink> Links) FindRoutes(IReadOnlyList<TreePage> receivers, int length)
     {
         var (pages, links) = (new HashSet<TreePage>(), new HashSet<PageLink>());
         foreach (var receiver in receivers)
         {
             var page = receiver;
-            while (pages.Add(page) && page.Uplink is { IsOpen: true } link && link.OwedBytes + length <= context.Window)
+            while (pages.Add(page) && page.Uplink is { } link && link.CanCarry(length))
             {
                 links.Add(link);
                 page = link.Parent;

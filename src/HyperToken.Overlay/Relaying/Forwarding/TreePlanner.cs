@@ -7,7 +7,7 @@ namespace HyperToken.Overlay.Relaying;
 internal sealed class TreePlanner(IReadOnlyCollection<TreePage> pages, ForwardingContext context)
 {
     /// <summary>A forwarder uploads each broadcast at most so many times.</summary>
-    public const int FanOut = 6;
+    private const int FanOut = 6;
 
     private const int PagesPerBranch = 1 + FanOut;
     private const int PagesPerRoot = 1 + (FanOut * PagesPerBranch);
@@ -80,7 +80,7 @@ internal sealed class TreePlanner(IReadOnlyCollection<TreePage> pages, Forwardin
             if (parent.Client.Id == child.FailedParent && parents.Count > 0)
                 parent = parents.DequeueEnqueue(parent, children);
 
-            PageLink.Begin(context.NextNumber(), parent, child, now);
+            PageLink.Begin(context, parent, child, now);
             if (parent.Downlinks.Count < FanOut)
                 parents.Enqueue(parent, parent.Downlinks.Count);
         }

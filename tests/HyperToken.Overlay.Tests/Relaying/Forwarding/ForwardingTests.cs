@@ -35,6 +35,16 @@ public sealed class ForwardingTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void Forwarders_that_get_a_fifth_more_than_they_can_upload_still_carry_most_of_it()
+    {
+        var room = new ForwardingRoom();
+        room.Enter(43);
+
+        Assert.InRange(room.Speak(200, pause: 5 * ForwardingRoom.PayloadBytes / ForwardingRoom.Upload), 1, 43 / 2);
+        room.AssertComplete();
+    }
+
+    [Fact]
     public void Pages_do_only_what_they_have_offered()
     {
         var room = new ForwardingRoom();
