@@ -44,6 +44,8 @@ internal sealed partial class BrowserFile
         new("/hypertoken.d.ts", Types, Read("hypertoken.d.ts")),
         new("/hypertoken-signed.js", Script, ForReaders().Replace(Read("hypertoken-signed.js"), "")),
         new("/hypertoken-signed.d.ts", Types, Read("hypertoken-signed.d.ts")),
+        new("/hypertoken-forwarding.js", Script, Read("hypertoken-forwarding.js")),
+        new("/hypertoken-forwarding.d.ts", Types, Read("hypertoken-forwarding.d.ts")),
         new("/demo", "text/html; charset=utf-8", Read("demo.html")),
         new("/demo.js", Script, Read("demo.js")),
         new("/demo-qr.js", Script, Read("demo-qr.js")),

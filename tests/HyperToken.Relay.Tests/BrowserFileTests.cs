@@ -30,6 +30,8 @@ public sealed class BrowserFileTests : IAsyncLifetime
     [InlineData("/hypertoken.d.ts", "application/typescript", "class HyperToken")]
     [InlineData("/hypertoken-signed.js", "text/javascript", "class HyperToken")]
     [InlineData("/hypertoken-signed.d.ts", "application/typescript", "class HyperToken")]
+    [InlineData("/hypertoken-forwarding.js", "text/javascript", "class ForwardingSocket")]
+    [InlineData("/hypertoken-forwarding.d.ts", "application/typescript", "const ForwardingSocket")]
     [InlineData("/demo", "text/html", "<!doctype html>")]
     public async Task Pages_of_any_site_should_get_the_client_without_a_token(string path, string type, string part)
     {

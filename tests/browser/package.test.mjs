@@ -38,9 +38,10 @@ test('a page loads less than 16 KB, and the package works in Node.js', async () 
 });
 
 test('the package can be imported', () => {
-    const program = 'for (const name of ["", "/signed"]) console.log(Object.keys(await import(`hypertoken-client${name}`)).join())';
+    const program =
+        'for (const name of ["", "/signed", "/forwarding"]) console.log(Object.keys(await import(`hypertoken-client${name}`)).join())';
     const printed = execFileSync('node', ['--input-type=module', '-e', program], { cwd: folder });
-    assert.equal(printed.toString().trim(), 'HyperToken\nHyperToken,authorOf,createKey,keyOf,loadKey');
+    assert.equal(printed.toString().trim(), 'HyperToken\nHyperToken,authorOf,createKey,keyOf,loadKey\nForwardingSocket,ReceivingSocket');
 });
 
 test('the package does not install React, and its hook takes that of the application', () => {
@@ -56,10 +57,11 @@ const compilers = [['typescript-5.4', 'nodenext', 'nodenext'], ['typescript-5.4'
 for (const [compiler, module, resolution] of compilers) test(`the types fit how the client is used: ${compiler}, ${resolution}`, () => {
     writeFileSync(join(folder, 'page.ts'), `
         import { HyperToken, type Message } from "hypertoken-client";
+        import { ForwardingSocket } from "hypertoken-client/forwarding";
         import { useRoom } from "hypertoken-client/react";
         import { createKey, HyperToken as Signed, loadKey, type SignedMessage } from "hypertoken-client/signed";
 
-        const client = new HyperToken("wss://relay.example", { room: "K7QF-3MXA", relays: [], direct: true });
+        const client = new HyperToken("wss://relay.example", { room: "K7QF-3MXA", relays: [], direct: true, WebSocket: ForwardingSocket });
         client.addEventListener("message", ({ detail }) => { const { from, isBroadcast }: Message = detail; });
         client.addEventListener("error", ({ detail }) => console.log(detail.message));
         await client.ready;

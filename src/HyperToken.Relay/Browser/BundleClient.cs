@@ -19,7 +19,6 @@ public sealed class BundleClient : Microsoft.Build.Utilities.Task
     [Required]
     public string Entry { get; set; }
 
-    [Required]
     public string InternalNames { get; set; }
 
     [Required]
@@ -34,7 +33,7 @@ public sealed class BundleClient : Microsoft.Build.Utilities.Task
             Log.LogError("The client for web pages cannot be shortened: " + error);
 
         if (!result.HasErrors)
-            File.WriteAllText(Bundle, ShortenInternalMembers(result.Code));
+            File.WriteAllText(Bundle, string.IsNullOrEmpty(InternalNames) ? result.Code : ShortenInternalMembers(result.Code));
 
         return !result.HasErrors;
     }

@@ -163,6 +163,12 @@ internal sealed class ClientEndpoint
         {
             CanBeMember = start is not null && ModuleVersionOf(context.Request) > 0,
             SkipsLobby = start == "room",
+            Forwarding = context.Request.Query["hypertoken-forwarding"].FirstOrDefault() switch
+            {
+                "forward" => ForwardingOffer.Forward,
+                "receive" => ForwardingOffer.Receive,
+                _ => ForwardingOffer.None,
+            },
             User = guard?.User ?? "",
             Lobby = guard is null ? null : await guard.AskAboutLobbyAsync().ConfigureAwait(false),
         };

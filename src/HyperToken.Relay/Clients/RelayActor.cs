@@ -44,6 +44,8 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         {
             TimeOrigin = memory.Clock.Origin,
         };
+        _relay.Rooms.Forwarding.OnFailure = (link, cause, detail) => _log.Debug(
+            "Page {Parent} no longer forwards to {Child}: {Cause} {Detail}", link.Parent.Client.Id, link.Child.Client.Id, cause, detail);
         _output = new RelayOutput(memory.Peer, Self);
         _writer = new ClientWriter(Self);
         _turnover = new ClientTurnover(_relay, _writer);

@@ -1,0 +1,96 @@
+import { Meter } from "./meter.js";
+
+/** Twice what a relay lets a parent owe a child. */
+export const MAX_BUFFERED = 8 << 20;
+
+const MAX_CAUSE = 200;
+
+/** One end of a WebRTC connection between a parent and a child. Whatever goes wrong ends this link only. */
+export class PageLink {
+  meter = new Meter();
+  isClosed = false;
+  channel = null;
+
+  #id;
+  #reporter;
+  #connection = null;
+  #isDescribed = false;
+
+  constructor(id, reporter) {
+    this.#id = id;
+    this.#reporter = reporter;
+  }
+
+  open(iceServers, makesOffer, receive) {
+    this.attempt(async () => {
+      const connection = this.#connection = new RTCPeerConnection({ iceServers });
+      connection.onicecandidate = ({ candidate }) => candidate && this.#tell("signal", JSON.stringify({ candidate }));
+      connection.onconnectionstatechange = () => connection.connectionState === "failed" && this.fail("closed", "ICE has failed.");
+      this.channel = connection.createDataChannel("hypertoken:forwarding", { negotiated: true, id: 0 });
+      this.channel.binaryType = "arraybuffer";
+      this.channel.onopen = () => this.#tell("open");
+      this.channel.onclose = () => this.fail("closed", "The data channel has closed.");
+      this.channel.onmessage = ({ data }) => this.attempt(() => receive(data));
+      if (makesOffer)
+        await this.#describe();
+    });
+  }
+
+  signal(text) {
+    this.attempt(async () => {
+      const { candidate, description } = JSON.parse(text);
+      if (candidate)
+        return this.#connection.addIceCandidate(candidate);
+
+      // Each further description or medium would make this page gather and report more candidates.
+      if (this.#isDescribed || description.sdp.match(/^m=\w*/gm).join() !== "m=application")
+        throw new Error("The other end wants more than a data channel.");
+
+      this.#isDescribed = true;
+      await this.#connection.setRemoteDescription(description);
+      if (description.type === "offer")
+        await this.#describe();
+    });
+  }
+
+  measure() {
+    if (!this.meter.wantsSample)
+      return;
+
+    this.attempt(async () => {
+      await this.meter.sample(this.#connection);
+      if (!this.isClosed)
+        this.#reporter.tellStatistics();
+    });
+  }
+
+  async attempt(action) {
+    try {
+      if (!this.isClosed)
+        await action();
+    } catch (error) {
+      // The error may quote the other end, and half a character would make the whole report unreadable.
+      this.fail("closed", String(error).slice(0, MAX_CAUSE).replace(/[^ -~]/g, "?"));
+    }
+  }
+
+  fail(kind, cause) {
+    this.#tell(kind, cause);
+    this.close();
+  }
+
+  close() {
+    this.isClosed = true;
+    this.#connection?.close();
+  }
+
+  async #describe() {
+    await this.#connection.setLocalDescription();
+    this.#tell("signal", JSON.stringify({ description: this.#connection.localDescription }));
+  }
+
+  #tell(kind, text) {
+    if (!this.isClosed)
+      this.#reporter.tell(this.#id, kind, text);
+  }
+}

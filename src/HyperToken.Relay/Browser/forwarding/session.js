@@ -1,0 +1,80 @@
+import { Downlink } from "./downlink.js";
+import { Inbox } from "./inbox.js";
+import { Reporter } from "./reporter.js";
+import { Uplink } from "./uplink.js";
+
+const NOTICE = '{"type":"relay:forwarding",';
+
+/** Carries out what a relay says about forwarding, for the length of one connection. */
+export class Session {
+  #links = new Map();
+  #uplink = null;
+  #iceServers = null;
+  #inbox;
+  #reporter;
+
+  /** The notice that has announced the next message as a payload. */
+  #announced = null;
+
+  constructor(toRelay, toClient) {
+    this.#inbox = new Inbox(toClient, (id, bytes) => this.#links.get(id)?.send(bytes));
+    this.#reporter = new Reporter(toRelay, this.#links);
+  }
+
+  receive(text) {
+    this.#iceServers ??= stunServersOf(JSON.parse(text));
+    const announced = this.#announced;
+    const notice = text.startsWith(NOTICE) ? JSON.parse(text) : null;
+    this.#announced = null;
+
+    // Other clients can send this type, too, but the relay then adds their id.
+    if (notice && !notice.fromPeerId)
+      this.#follow(notice);
+    else if (announced)
+      this.#inbox.addCopy(announced.copy, announced.to, text);
+    else
+      this.#inbox.add(text);
+
+    // The relay answers this with all that is missing.
+    if (this.#inbox.isFull)
+      this.#uplink?.fail("closed", "Too much waits behind a payload.");
+  }
+
+  end() {
+    this.#reporter.end();
+    this.#links.forEach(link => link.close());
+    this.#links.clear();
+    this.#inbox.end();
+  }
+
+  #follow(notice) {
+    if (notice.expect) {
+      this.#inbox.reserve(notice.expect, notice.to);
+      this.#uplink.expect(notice.expect, notice.length, notice.hash);
+    } else if (notice.copy) {
+      this.#announced = notice;
+    } else if (notice.link) {
+      this.#connect(notice.link, notice.isParent);
+    } else if (notice.signal) {
+      this.#links.get(notice.signal).signal(notice.text);
+    } else if (notice.unlink) {
+      this.#links.get(notice.unlink).close();
+      this.#links.delete(notice.unlink);
+    }
+  }
+
+  #connect(id, isParent) {
+    const link = isParent ? new Downlink(id, this.#reporter) : new Uplink(id, this.#reporter, this.#inbox);
+    if (!isParent)
+      this.#uplink = link;
+
+    this.#links.set(id, link);
+    link.open(this.#iceServers, isParent, data => link.receive(data));
+  }
+}
+
+/** Forwarding through a TURN server would cost its operator more than the relay saves. */
+function stunServersOf(welcome) {
+  const urls = (welcome.iceServers ?? []).flatMap(server => server.urls).filter(url => /^stuns?:/i.test(url));
+  return urls.length > 0 ? [{ urls }] : [];
+}
