@@ -5,11 +5,23 @@ export let said = 0;
 
 /** How many WebSocket messages it has received. WebDriver BiDi does not tell of them. */
 export let framesFromRelays = 0;
+export let bytesFromRelays = 0;
+
+/** How often it has told its relay how fast it forwards. */
+export let bandwidthReports = 0;
 
 globalThis.WebSocket = class extends WebSocket {
     constructor(address) {
         super(address);
-        this.addEventListener('message', () => framesFromRelays++);
+        this.addEventListener('message', ({ data }) => {
+            framesFromRelays++;
+            bytesFromRelays += data.length;
+        });
+    }
+
+    send(text) {
+        bandwidthReports += /^{"type":"relay:forwarding".*"bandwidth":[1-9]/.test(text);
+        super.send(text);
     }
 };
 
@@ -17,10 +29,13 @@ let client;
 let speaking;
 const heard = new Map();
 const events = [];
+const connections = [];
 
 /** Connects to the relay that served the page, with the key that the browser keeps if the module has keys. */
-export async function connect({ module = '/hypertoken.js', ...options }) {
+export async function connect({ module = '/hypertoken.js', forwards, ...options }) {
     const { HyperToken, loadKey } = await import(module);
+    if (forwards)
+        options.WebSocket = await loadForwarding();
     if (navigator.storage)
         navigator.storage.persist = async () => events.push({ type: 'persist' });
 
@@ -75,6 +90,18 @@ export function takeCandidatesLate() {
     };
 }
 
+/** Makes the room larger, with further clients in this page. */
+export async function addMembers(count) {
+    await Promise.all(Array.from({ length: count }, () => client.openRoom({ room: client.room, direct: false, memberList: false }).ready));
+}
+
+/** The number of pages that it forwards to. */
+export const children = () =>
+    connections.filter(each => each.connectionState === 'connected' && each.localDescription.type === 'offer').length;
+
+export const stallUploads = () => changeUploads(() => new Uint8Array(1));
+export const corruptUploads = () => changeUploads(bytes => bytes.with(0, bytes[0] ^ 1));
+
 export const say = text => client.broadcast('text', text);
 
 /** The texts that have come, each with the id of the key that has signed it. */
@@ -103,6 +130,23 @@ export const received = () => [...new Set(events.map(({ type }) => type))];
 
 /** What to know when a test fails. */
 export const state = () => JSON.stringify({ id: id(), said, heard: [...heard], peers: [...client.peers], events: events.slice(-30) });
+
+async function loadForwarding() {
+    globalThis.RTCPeerConnection = class extends RTCPeerConnection {
+        createDataChannel(label, options) {
+            if (label === 'hypertoken:forwarding')
+                connections.push(this);
+
+            return super.createDataChannel(label, options);
+        }
+    };
+    return (await import('/hypertoken-forwarding.js')).ForwardingSocket;
+}
+
+function changeUploads(change) {
+    const { send } = RTCDataChannel.prototype;
+    RTCDataChannel.prototype.send = function (data) { send.call(this, typeof data === 'string' ? data : change(data)); };
+}
 
 function note({ type, detail }) {
     if (type !== 'message')

@@ -36,6 +36,9 @@ class Hall {
         hall.speaker = new Page((ofSpeaker.at ?? at).ready.clients, { room: hall.room, direct: false, ...ofSpeaker });
         await hall.speaker.client.ready;
         await Promise.all(numbers(20).map(() => hall.enter(at, options)));
+
+        // A relay that is slow to join lets pages in before it knows the speaker's relay.
+        await until(() => [hall.speaker, ...hall.pages].every(({ client }) => client.memberCount === 21));
         await hall.untilForwarded();
         return hall;
     }
