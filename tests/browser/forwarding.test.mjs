@@ -30,7 +30,13 @@ class Hall {
     pages = [];
     said = 0;
 
-    static async open(t, at = relay, options = {}, ofSpeaker = {}) {
+    static async open(...settings) {
+        const hall = await Hall.gather(...settings);
+        await hall.untilForwarded();
+        return hall;
+    }
+
+    static async gather(t, at = relay, options = {}, ofSpeaker = {}) {
         const hall = new Hall();
         t.after(() => [hall.speaker, ...hall.pages].forEach(({ client }) => client.close()));
         hall.speaker = new Page((ofSpeaker.at ?? at).ready.clients, { room: hall.room, direct: false, ...ofSpeaker });
@@ -39,7 +45,6 @@ class Hall {
 
         // A relay that is slow to join lets pages in before it knows the speaker's relay.
         await until(() => [hall.speaker, ...hall.pages].every(({ client }) => client.memberCount === 21));
-        await hall.untilForwarded();
         return hall;
     }
 
@@ -236,7 +241,9 @@ const released = process.env.RELEASED_PROGRAMS;
 test('the module and the relay of 5c140d6a work beside pages that forward', { skip: !released }, async t => {
     const old = await startRelayWith({ program: `${released}/5c140d6a/hypertoken` }, '--join', relay.ready.clients);
     const { HyperToken: Released } = await import(await download(old, 'hypertoken.js'));
-    const hall = await Hall.open(t);
+
+    // Nothing is said until all are there: through another relay, a newcomer can hear broadcasts from before it came.
+    const hall = await Hall.gather(t);
     const forwarding = [...hall.pages];
     const others = [await hall.enter(relay, { Client: Released }), await hall.enter(old)];
     await until(() => hall.speaker.client.peers.size === 22 && others.every(({ client }) => client.peers.size === 22));
