@@ -1,0 +1,129 @@
+using HyperToken.Overlay.Clients;
+
+namespace HyperToken.Overlay.Relaying;
+
+/// <summary>The relay's record of a data channel between two pages, and of the payloads that the child has yet to confirm.</summary>
+internal sealed class PageLink
+{
+    /// <summary>For both ends together. Two descriptions and their candidates take a fraction of it.</summary>
+    private const int MaxSignalBytes = 64 << 10;
+
+    /// <summary>The window grows by one payload for so many that come in time.</summary>
+    private const int WindowGrowth = 8;
+
+    private static readonly TimeSpan OpenLimit = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan MinPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxSendingTime = TimeSpan.FromSeconds(3);
+
+    private readonly Queue<(ForwardedPayload Payload, TimeSpan Patience)> _owed = [];
+    private readonly Instant _openBy;
+    private readonly int _maxWindow;
+    private bool _isOpenAtParent;
+    private bool _isOpenAtChild;
+    private int _signalBytes;
+    private int _owedBytes;
+
+    /// <summary>The congestion window. Without it, an overloaded parent would upload only what the relay has already repaired.</summary>
+    private int _window;
+
+    /// <summary>The longest patience since nothing was owed.</summary>
+    private TimeSpan _patience;
+
+    private PageLink(ForwardingContext context, TreePage parent, TreePage child, Instant now)
+    {
+        (Id, Parent, Child, _openBy) = (context.NextNumber(), parent, child, now + OpenLimit);
+        _window = _maxWindow = context.Window;
+    }
+
+    public long Id { get; }
+
+    public TreePage Parent { get; }
+
+    public TreePage Child { get; }
+
+    public bool IsOpen => _isOpenAtParent && _isOpenAtChild;
+
+    /// <summary>The time at which the link has failed, unless it opens or delivers.</summary>
+    public Instant Deadline => !IsOpen ? _openBy : _owed.TryPeek(out var owed) ? owed.Payload.SentAt + owed.Patience : Instant.Never;
+
+    /// <summary>Tells two pages to connect.</summary>
+    public static void Begin(ForwardingContext context, TreePage parent, TreePage child, Instant now)
+    {
+        var link = child.Uplink = new PageLink(context, parent, child, now);
+        parent.Downlinks.Add(link);
+        parent.Send(ForwardingNotices.Link(link.Id, isParent: true));
+        child.Send(ForwardingNotices.Link(link.Id, isParent: false));
+    }
+
+    public void NoteOpen(TreePage end) => (end == Parent ? ref _isOpenAtParent : ref _isOpenAtChild) = true;
+
+    /// <summary>Passes a signal to the other end.</summary>
+    /// <returns>False if the ends have signalled too much.</returns>
+    public bool TrySignal(TreePage from, string text)
+    {
+        var total = _signalBytes + text.Length + RoomNotices.Reserve;
+        if (total > MaxSignalBytes)
+            return false;
+
+        _signalBytes = total;
+        (from == Parent ? Child : Parent).Send(ForwardingNotices.Signal(Id, text));
+        return true;
+    }
+
+    public bool CanCarry(int length) => IsOpen && (_owedBytes == 0 || _owedBytes + length <= _window);
+
+    /// <summary>Expects the parent to deliver a payload. Call it for the parent's own uplink first.</summary>
+    public void Owe(ForwardedPayload payload)
+    {
+        _owedBytes += payload.Length;
+        var seconds = Math.Min(_owedBytes * Parent.Downlinks.Count / TreePage.Minima.MinBandwidth, MaxSendingTime.TotalSeconds);
+
+        // The parent's time begins when it would have been repaired, so that it is not blamed for its own parent.
+        var patience = (Parent.Uplink?._patience ?? TimeSpan.Zero) + MinPatience + TimeSpan.FromSeconds(seconds);
+        _patience = patience > _patience ? patience : _patience;
+        _owed.Enqueue((payload, patience));
+        payload.KeepFor(Child);
+    }
+
+    /// <summary>Notes that the child has all payloads up to a number. If that is a lie, the child itself goes without them.</summary>
+    public void Confirm(long number)
+    {
+        while (_owed.TryPeek(out var owed) && owed.Payload.Number <= number)
+        {
+            _owed.Dequeue();
+            _owedBytes -= owed.Payload.Length;
+            _window = owed.Payload.Confirm(Child) ? Math.Min(_window + (owed.Payload.Length / WindowGrowth), _maxWindow) : _window / 2;
+        }
+
+        if (_owed.Count == 0)
+            _patience = TimeSpan.Zero;
+    }
+
+    /// <summary>Tells both pages to disconnect, and sends the child what it lacks.</summary>
+    public void End()
+    {
+        Parent.Downlinks.Remove(this);
+        Child.Uplink = null;
+        var notice = ForwardingNotices.Unlink(Id);
+        Child.Send(notice);
+        Parent.Send(notice);
+        while (_owed.TryDequeue(out var owed))
+            owed.Payload.Repair(Child);
+    }
+}
+
+/// <summary>Why a relay has given up a link between pages.</summary>
+internal enum PageLinkFailure
+{
+    /// <summary>It did not open.</summary>
+    Unreachable,
+
+    /// <summary>The child says that it has closed.</summary>
+    Closed,
+
+    /// <summary>The child did not confirm a payload in time.</summary>
+    Late,
+
+    /// <summary>The child says that it has got other bytes than the relay has announced.</summary>
+    Corrupt,
+}
