@@ -22,7 +22,7 @@ public sealed record SupernodeConfig
     /// <summary>How many supernodes a leaf has, one to bring its messages and the others as standby: 1 to 16, default 3.</summary>
     public int TargetSupernodeCount { get; init; } = Defaults.SupernodesPerLeaf;
 
-    /// <summary>Into how many regions a supernode divides the mesh for a broadcast: 1 to 255, default 24.</summary>
+    /// <summary>Into how many subtrees a supernode divides the mesh for a broadcast: 1 to 255, default 24.</summary>
     public int SupernodeGossipFanout { get; init; } = Defaults.MeshFanOut;
 
     /// <summary>How often a peer computes its own score: 100 ms to 1 h, default 60 s.</summary>

@@ -53,7 +53,7 @@ public sealed partial class BroadcastRouter : IPeerFeature
         _counters = counters;
         _large = new LargeMessages(settings, memory, random, counters);
         _tree = new TreeBroadcasts(
-            settings.Tree, supernode?.MeshFanOut ?? settings.Tree.FanOut, memory, random, counters, scratch.Regions, _window, _large.Own);
+            settings.Tree, supernode?.MeshFanOut ?? settings.Tree.FanOut, memory, random, counters, scratch.Subtrees, _window, _large.Own);
         _forwarder = new Forwarder(settings, _tree, memory, random, counters, scratch);
         _uplink = new LeafUplink(_tree.Timeouts, counters, _window, _large.Own);
         _announcementWait = supernode?.AnnouncementWait ?? default;
@@ -63,8 +63,8 @@ public sealed partial class BroadcastRouter : IPeerFeature
     public Instant NextDeadline =>
         Instant.EarliestOf(_tree.NextDeadline, _uplink.NextDeadline, _announcements?.NextDeadline ?? Instant.Never, _large.NextDeadline);
 
-    /// <summary>Tree plan: the number of regions, over all messages, that nobody has acknowledged yet.</summary>
-    public int OpenRegions => _tree.OpenRegions + _uplink.Count;
+    /// <summary>Tree plan: the number of subtrees, over all messages, that nobody has acknowledged yet.</summary>
+    public int OpenRegions => _tree.OpenSubtrees + _uplink.Count;
 
     /// <inheritdoc cref="OwnBroadcasts.TakenOver"/>
     internal int TakenOver => _tree.Own.TakenOver;

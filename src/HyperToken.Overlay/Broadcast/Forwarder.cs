@@ -18,7 +18,7 @@ internal sealed class Forwarder(
 
     public static bool IsAlongTree(BroadcastPlan plan) => plan is BroadcastPlan.Tree or BroadcastPlan.Supernode;
 
-    /// <summary>A leaf with an empty table. Peers that still send it regions to serve remember it as a supernode.</summary>
+    /// <summary>A leaf with an empty table. Peers that still send it subtrees to serve remember it as a supernode.</summary>
     public static bool ServesNobody(PeerNeighbours neighbours) => neighbours.IsLeaf && neighbours.Table.Count == 0;
 
     /// <summary>

@@ -101,16 +101,16 @@ public sealed class PeerCounters
     /// <summary>Tree plan: offers sent.</summary>
     public long OffersSent { get; internal set; }
 
-    /// <summary>Tree plan: requests sent that ask a peer to serve a region.</summary>
+    /// <summary>Tree plan: requests sent that ask a peer to serve a subtree.</summary>
     public long ServesSent { get; internal set; }
 
-    /// <summary>Tree plan: regions not served because every known peer in them seemed dead.</summary>
+    /// <summary>Tree plan: subtrees not served because every known peer in them seemed dead.</summary>
     public long RegionsSkipped { get; internal set; }
 
-    /// <summary>Tree plan: regions given up because no peer in them answered.</summary>
+    /// <summary>Tree plan: subtrees given up because no peer in them answered.</summary>
     public long RegionsGivenUp { get; internal set; }
 
-    /// <summary>Tree plan: regions that were acknowledged but not served, so that another peer had to.</summary>
+    /// <summary>Tree plan: subtrees that were acknowledged but not served, so that another peer had to.</summary>
     public long RegionsNotServed { get; internal set; }
 
     /// <summary>Tree plan: acknowledgements and answers that arrived too late to matter.</summary>

@@ -49,8 +49,8 @@ public sealed class PeerScratch
     /// <summary>The contacts that a broadcast is forwarded to.</summary>
     internal List<Contact> Chosen { get; } = [];
 
-    /// <summary>The regions of the broadcast that is being forwarded.</summary>
-    internal Broadcast.Tree.RegionSplit Regions { get; } = new();
+    /// <summary>The subtrees of the broadcast that is being forwarded.</summary>
+    internal Broadcast.Tree.SubtreeSplit Subtrees { get; } = new();
 
     /// <summary>Builds digests.</summary>
     internal Broadcast.Repair.DigestBuilder Digests { get; } = new();

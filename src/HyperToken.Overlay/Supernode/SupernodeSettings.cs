@@ -45,7 +45,7 @@ public sealed record SupernodeSettings
     /// <summary>The number of supernodes that a leaf attaches to, 1 to 16: one primary and the rest standbys.</summary>
     public int SupernodesPerLeaf { get; init; } = 3;
 
-    /// <summary>The number of regions into which a supernode divides the mesh for a broadcast, 1 to 255.</summary>
+    /// <summary>The number of subtrees into which a supernode divides the mesh for a broadcast, 1 to 255.</summary>
     public int MeshFanOut { get; init; } = 24;
 
     /// <summary>The number of supernodes to aim for in any network, at least 1; see <see cref="SupernodeTarget"/>.</summary>

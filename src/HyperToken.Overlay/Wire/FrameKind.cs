@@ -43,10 +43,10 @@ public enum FrameKind : byte
     /// <summary>Tree plan: the sender needs the offered message. Fixed layout.</summary>
     Want = 13,
 
-    /// <summary>Tree plan: asks the receiver to serve a region. Fixed layout.</summary>
+    /// <summary>Tree plan: asks the receiver to serve a subtree. Fixed layout.</summary>
     Serve = 14,
 
-    /// <summary>Acknowledged broadcast: the sender has served its whole region. Fixed layout.</summary>
+    /// <summary>Acknowledged broadcast: the sender has served its whole subtree. Fixed layout.</summary>
     Done = 15,
 
     /// <summary>Repair: lists the messages that the sender has. Protobuf.</summary>

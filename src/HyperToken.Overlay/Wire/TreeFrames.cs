@@ -14,7 +14,7 @@ namespace HyperToken.Overlay.Wire;
 /// The number of payloads that the sender has forwarded lately. Busy peers are given less to forward; see <c>ForwardLoad</c>.
 /// </param>
 /// <param name="Reached">
-/// Acknowledged broadcast: the number of peers reached in the sender's region, itself included. Null while it is unknown.
+/// Acknowledged broadcast: the number of peers reached in the sender's subtree, itself included. Null while it is unknown.
 /// </param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AckFrame(MessageId Id, ushort Height, ushort Load, uint? Reached) : Frame
@@ -55,10 +55,10 @@ public sealed record WantFrame(MessageId Id) : Frame
     public override FrameKind Kind => FrameKind.Want;
 }
 
-/// <summary>Tree plan: asks a peer that has a message to serve a region. The answer is an <see cref="AckFrame"/>.</summary>
+/// <summary>Tree plan: asks a peer that has a message to serve a subtree. The answer is an <see cref="AckFrame"/>.</summary>
 /// <param name="Id">The message's id.</param>
-/// <param name="Point">Any id within the region.</param>
-/// <param name="Length">The number of leading bits that all ids of the region share with <paramref name="Point"/>, 0 to 256.</param>
+/// <param name="Point">Any id within the subtree.</param>
+/// <param name="Length">The number of leading bits that all ids of the subtree share with <paramref name="Point"/>, 0 to 256.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ServeFrame(MessageId Id, PeerId Point, ushort Length) : Frame
 {
@@ -66,7 +66,7 @@ public sealed record ServeFrame(MessageId Id, PeerId Point, ushort Length) : Fra
     public override FrameKind Kind => FrameKind.Serve;
 }
 
-/// <summary>Acknowledged broadcast: the sender has served the region that the receiver gave it.</summary>
+/// <summary>Acknowledged broadcast: the sender has served the subtree that the receiver gave it.</summary>
 /// <param name="Id">The message's id.</param>
 /// <param name="Height">The height that the sender was given, 0 to 256.</param>
 /// <param name="Reached">The number of peers that have the message, the sender included.</param>

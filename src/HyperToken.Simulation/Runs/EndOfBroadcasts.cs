@@ -12,7 +12,7 @@ internal sealed class EndOfBroadcasts
     private readonly SimulationWorld _world;
     private readonly Instant _last;
     private readonly Instant _end;
-    private readonly OpenRegions _open;
+    private readonly OpenSubtrees _open;
     private readonly Arrivals _arrivals;
 
     /// <summary>Starts watching.</summary>
@@ -24,7 +24,7 @@ internal sealed class EndOfBroadcasts
         _world = world;
         _last = last;
         _end = end;
-        _open = new OpenRegions(world);
+        _open = new OpenSubtrees(world);
         _arrivals = new Arrivals(world, end);
     }
 
@@ -88,7 +88,7 @@ internal sealed class Arrivals
 /// Detects whether any peer still waits for an acknowledgement, even if no frame is under way. It first checks the peer that
 /// was waiting the last time, so most calls are cheap.
 /// </summary>
-internal sealed class OpenRegions(SimulationWorld world)
+internal sealed class OpenSubtrees(SimulationWorld world)
 {
     private int _waiting;
 

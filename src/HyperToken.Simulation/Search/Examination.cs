@@ -103,7 +103,8 @@ internal sealed class Examination
 
     private static string TasksOf(SimulatedPeer? peer) => peer?.Local is not { } local
         ? "none"
-        : $"{local.RunningLookups} lookups, {local.Peer.RoutesUnderWay} routes, {local.Peer.RegionsUnderWay} regions, {local.Peer.FetchesUnderWay} fetches, {peer.OpenBroadcasts} own broadcasts and {peer.OpenTasks} tasks of the simulation";
+        : $"{local.RunningLookups} lookups, {local.Peer.RoutesUnderWay} routes, {local.Peer.RegionsUnderWay} subtrees, "
+            + $"{local.Peer.FetchesUnderWay} fetches, {peer.OpenBroadcasts} own broadcasts and {peer.OpenTasks} tasks of the simulation";
 
     private void Until(Func<bool> isOver) => _run.World.Loop.RunUntil(() => isOver() || _stop.IsCancellationRequested);
 }

@@ -2,7 +2,7 @@ namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
 /// Offers a repaired message to this peer's nearest neighbours. A peer that got a message only by repair was skipped, most
-/// likely together with its neighbours, because they were in the same region. Offering it at once is faster than waiting for
+/// likely together with its neighbours, because they were in the same subtree. Offering it at once is faster than waiting for
 /// digests. The pace is limited, so that a peer that catches up on hundreds of messages does not offer them all.
 /// </summary>
 internal sealed class Aftercare

@@ -254,7 +254,7 @@ internal sealed class AnswerTimeouts
 /// <summary>How much a peer trusts a contact when it looks for a delegate.</summary>
 internal enum Trust : byte
 {
-    /// <summary>No recent failures: the contact may be given a region.</summary>
+    /// <summary>No recent failures: the contact may be given a subtree.</summary>
     Trusted = 0,
 
     /// <summary>The contact was silent: ask it before giving it anything.</summary>

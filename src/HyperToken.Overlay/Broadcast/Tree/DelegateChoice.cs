@@ -4,7 +4,7 @@ using HyperToken.Overlay.Peer;
 namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
-/// Chooses the delegate for a region: the nearest trusted contact by round trip. Contacts that forward a lot count as much
+/// Chooses the delegate for a subtree: the nearest trusted contact by round trip. Contacts that forward a lot count as much
 /// farther away. Otherwise the peers that are close to many, or known to many, would do all the work. Contacts that have
 /// broken their word lately count as farther away still.
 /// </summary>
@@ -12,7 +12,7 @@ internal static class DelegateChoice
 {
     /// <summary>
     /// The lowest load that counts. A contact with less than the average gains nothing, because a hostile one that forwards nothing
-    /// would otherwise attract most regions.
+    /// would otherwise attract most subtrees.
     /// </summary>
     private const float LeastLoad = 1;
 
@@ -20,7 +20,7 @@ internal static class DelegateChoice
     private const double FaultWeight = 12;
 
     /// <summary>Returns the delegate, or null if no candidate is trusted.</summary>
-    /// <param name="candidates">The contacts in the region, fewer than 256.</param>
+    /// <param name="candidates">The contacts in the subtree, fewer than 256.</param>
     /// <param name="settings">The number of contacts to compare, and the cost of opening a link.</param>
     /// <param name="turn">The peer's links and the current time.</param>
     /// <param name="random">The peer's source of randomness.</param>
@@ -74,7 +74,7 @@ internal static class DelegateChoice
     }
 }
 
-/// <summary>A contact that could serve a region.</summary>
+/// <summary>A contact that could serve a subtree.</summary>
 /// <param name="Contact">The contact.</param>
 /// <param name="Distance">Its distance from this peer.</param>
 /// <param name="Trust">Whether it is considered alive.</param>

@@ -38,9 +38,9 @@ internal sealed class ForwardLoad
 }
 
 /// <summary>
-/// Chooses the number of regions that a peer divides its part into. Kademlia keeps old contacts, so some peers are in most
+/// Chooses the number of subtrees that a peer divides its part into. Kademlia keeps old contacts, so some peers are in most
 /// routing tables and would forward far more than others. A peer with an above-average load therefore makes fewer and larger
-/// regions, which leaves more work to lesser-known peers. Larger regions take more hops, so this is limited when a message is
+/// subtrees, which leaves more work to lesser-known peers. Larger subtrees take more hops, so this is limited when a message is
 /// already late. Only peers with an extreme load, such as the one that everybody joined through, are spared even then.
 /// </summary>
 internal static class FanOutBudget
@@ -63,7 +63,7 @@ internal static class FanOutBudget
     private const int SlackBits = 12;
 
     /// <summary>
-    /// The number of regions for a chunk, normally and on the slowest connections. Each copy takes time to send, so more regions
+    /// The number of subtrees for a chunk, normally and on the slowest connections. Each copy takes time to send, so more subtrees
     /// would not be served sooner.
     /// </summary>
     private const int MostOfChunk = 12;
@@ -72,8 +72,8 @@ internal static class FanOutBudget
     /// <summary>The time that a chunk may wait behind others: less than a hop takes between distant peers.</summary>
     private static readonly TimeSpan ChunkWait = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Returns the number of regions. Each bucket gets at least one.</summary>
-    /// <param name="fanOut">The number of regions for a peer with an average load.</param>
+    /// <summary>Returns the number of subtrees. Each bucket gets at least one.</summary>
+    /// <param name="fanOut">The number of subtrees for a peer with an average load.</param>
     /// <param name="load">This peer's load.</param>
     /// <param name="meanLoad">The average load of other peers.</param>
     /// <param name="hops">The hop count of the frames to send.</param>
@@ -90,10 +90,10 @@ internal static class FanOutBudget
     }
 
     /// <summary>
-    /// Returns the number of regions for a chunk of a large message. Where this peer's own connection is slow, all its frames wait
+    /// Returns the number of subtrees for a chunk of a large message. Where this peer's own connection is slow, all its frames wait
     /// for each other, and others can forward them sooner.
     /// </summary>
-    /// <param name="fanOut">The number of regions for a small message.</param>
+    /// <param name="fanOut">The number of subtrees for a small message.</param>
     /// <param name="lateness">By how much answers were late recently.</param>
     public static int OfChunk(int fanOut, TimeSpan lateness)
     {

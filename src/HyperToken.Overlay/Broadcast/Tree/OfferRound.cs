@@ -3,7 +3,7 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Overlay.Broadcast.Tree;
 
-/// <summary>The offers for one region: the contacts that were offered the message, how often, and their answers.</summary>
+/// <summary>The offers for one subtree: the contacts that were offered the message, how often, and their answers.</summary>
 internal sealed class OfferRound
 {
     private readonly List<Asked> _asked = [];
@@ -11,7 +11,7 @@ internal sealed class OfferRound
     /// <summary>The time at which the current round began.</summary>
     public Instant Since { get; set; }
 
-    /// <summary>Whether another delegate was already asked to serve the region because nobody in it answers.</summary>
+    /// <summary>Whether another delegate was already asked to serve the subtree because nobody in it answers.</summary>
     public bool HasWidened { get; set; }
 
     /// <summary>The number of contacts in the current round that have not answered.</summary>
@@ -113,7 +113,7 @@ internal sealed class OfferRound
         /// <summary>It needs the message.</summary>
         Want,
 
-        /// <summary>It has the message but serves only a part of the region.</summary>
+        /// <summary>It has the message but serves only a part of the subtree.</summary>
         HaveLess,
 
         /// <summary>It cannot be reached.</summary>

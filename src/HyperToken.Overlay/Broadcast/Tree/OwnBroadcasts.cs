@@ -15,7 +15,7 @@ internal sealed class OwnBroadcasts
         _chunks = chunks;
     }
 
-    /// <summary>The number of messages with unserved regions.</summary>
+    /// <summary>The number of messages with unserved subtrees.</summary>
     public int Unacknowledged { get; private set; }
 
     /// <summary>The number of envelopes whose acknowledgements the next one may have to wait for.</summary>
@@ -24,7 +24,7 @@ internal sealed class OwnBroadcasts
     /// <summary>The envelopes that some receiver which still answers has yet to acknowledge, without chunks.</summary>
     public (int Envelopes, int Bytes) Awaited { get; private set; }
 
-    /// <summary>The number of envelopes from leaves with unserved regions.</summary>
+    /// <summary>The number of envelopes from leaves with unserved subtrees.</summary>
     public int TakenOver { get; private set; }
 
     /// <summary>Records that this peer has acknowledged a message to a leaf, which will not send it again.</summary>
@@ -50,9 +50,9 @@ internal sealed class OwnBroadcasts
         Awaited = (Awaited.Envelopes + 1, Awaited.Bytes + message.Held.Length);
     }
 
-    /// <summary>Lets the next message go, once enough regions have acknowledged this one or are silent.</summary>
+    /// <summary>Lets the next message go, once enough subtrees have acknowledged this one or are silent.</summary>
     /// <param name="message">Any message that this peer forwards.</param>
-    /// <param name="hasAnswered">Whether a region has just answered.</param>
+    /// <param name="hasAnswered">Whether a subtree has just answered.</param>
     /// <param name="now">The current time.</param>
     public void Progressed(TreeMessage message, bool hasAnswered, Instant now)
     {
@@ -63,8 +63,8 @@ internal sealed class OwnBroadcasts
         if (expected == 0)
             (message.IsOwnAwaited, Awaited) = (false, (Awaited.Envelopes - 1, Awaited.Bytes - message.Held.Length));
 
-        // Half of the regions are enough for the window, so that a few slow peers make no difference to it.
-        if (!message.IsOwnUnderWay || 2 * expected >= message.Regions.Count)
+        // Half of the subtrees are enough for the window, so that a few slow peers make no difference to it.
+        if (!message.IsOwnUnderWay || 2 * expected >= message.Subtrees.Count)
             return;
 
         if (hasAnswered)
@@ -73,7 +73,7 @@ internal sealed class OwnBroadcasts
         UnderWay--;
     }
 
-    /// <summary>Records that all regions of a message are served.</summary>
+    /// <summary>Records that all subtrees of a message are served.</summary>
     public void OnAllServed(TreeMessage message, Instant now)
     {
         TakenOver -= message.IsTakenOver ? 1 : 0;

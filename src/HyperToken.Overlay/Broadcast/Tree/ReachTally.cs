@@ -39,12 +39,12 @@ internal sealed class ReachTally
     /// <summary>Returns the number that was reported to the parent, this peer included, or null if none was.</summary>
     public static uint? ReportedCount(TreeMessage message) => message.Reach is { IsReported: true } ? 1 + SumOf(message) : null;
 
-    /// <summary>Returns the number of peers reached in all regions, plus this peer's leaves, which do not acknowledge.</summary>
+    /// <summary>Returns the number of peers reached in all subtrees, plus this peer's leaves, which do not acknowledge.</summary>
     public static uint SumOf(TreeMessage message)
     {
         ulong sum = message.Held.Leaves;
-        foreach (var region in message.Regions)
-            sum += region.Reached;
+        foreach (var subtree in message.Subtrees)
+            sum += subtree.Reached;
 
         return (uint)Math.Min(int.MaxValue, sum);
     }
@@ -52,7 +52,7 @@ internal sealed class ReachTally
 
 /// <summary>
 /// Reports the results of acknowledged broadcasts. The origin reports to the application, when everything is served or the time
-/// limit is reached. All other peers report to the peer that gave them their region.
+/// limit is reached. All other peers report to the peer that gave them their subtree.
 /// </summary>
 internal sealed class ReachReports
 {
@@ -71,7 +71,7 @@ internal sealed class ReachReports
             OnAllServed(message, output);
     }
 
-    /// <summary>Reports the result of a message whose regions are all served.</summary>
+    /// <summary>Reports the result of a message whose subtrees are all served.</summary>
     public void OnAllServed(TreeMessage message, IPeerOutput output)
     {
         if (message.Reach is not { IsReported: false } reach)

@@ -3,7 +3,7 @@ using HyperToken.Overlay.Kademlia;
 
 namespace HyperToken.Overlay.Broadcast.Tree;
 
-/// <summary>Finds contacts that could serve a region in place of its silent delegate.</summary>
+/// <summary>Finds contacts that could serve a subtree in place of its silent delegate.</summary>
 internal sealed class Substitutes
 {
     private readonly AnswerTimeouts _timeouts;
@@ -16,10 +16,10 @@ internal sealed class Substitutes
     }
 
     /// <summary>
-    /// Returns the contact in the region that was asked least often, and not in this round. Trusted ones come before doubtful ones. Null if all
-    /// have been asked <paramref name="maxTries"/> times.
+    /// Returns the contact in the subtree that was asked least often, and not in this round. Trusted ones come before doubtful ones.
+    /// Null if all have been asked <paramref name="maxTries"/> times.
     /// </summary>
-    public Contact? Inside(RegionTask task, ReadOnlySpan<TableEntry> entries, int maxTries)
+    public Contact? Inside(SubtreeTask task, ReadOnlySpan<TableEntry> entries, int maxTries)
     {
         Contact? least = null;
         var leastRank = int.MaxValue;
@@ -43,19 +43,19 @@ internal sealed class Substitutes
     }
 
     /// <summary>
-    /// Returns the nearest delegate of another region that has acknowledged the message. It knows other peers in this region. Null if there is
-    /// none, if one was asked before, or if nobody else lives in the region.
+    /// Returns the nearest delegate of another subtree that has acknowledged the message. It knows other peers in this subtree.
+    /// Null if there is none, if one was asked before, or if nobody else lives in the subtree.
     /// </summary>
-    public static Contact? Outside(RegionTask task)
+    public static Contact? Outside(SubtreeTask task)
     {
         if (task.IsComplete || task.Offers!.HasWidened)
             return null;
 
         Contact? nearest = null;
-        var point = task.Region.Point;
-        foreach (var other in task.Message.Regions)
+        var point = task.Subtree.Point;
+        foreach (var other in task.Message.Subtrees)
         {
-            if (other is { Phase: RegionPhase.Served or RegionPhase.Awaited, Delegate: { } child }
+            if (other is { Phase: SubtreePhase.Served or SubtreePhase.Awaited, Delegate: { } child }
                 && (nearest is null || point.CompareDistance(child.Id, nearest.Id) < 0))
                 nearest = child;
         }
@@ -63,6 +63,6 @@ internal sealed class Substitutes
         return nearest;
     }
 
-    private bool IsEligible(RegionTask task, in TableEntry entry) =>
+    private bool IsEligible(SubtreeTask task, in TableEntry entry) =>
         entry.Contact.Plans.HasFlag(task.Message.Held.Needs) && _timeouts.TrustIn(entry) != Trust.Dead && task.Contains(entry.Contact.Id);
 }

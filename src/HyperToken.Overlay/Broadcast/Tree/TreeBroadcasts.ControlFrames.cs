@@ -5,7 +5,7 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Broadcast.Tree;
 
-/// <content>The frames by which peers agree on who serves a region.</content>
+/// <content>The frames by which peers agree on who serves a subtree.</content>
 internal sealed partial class TreeBroadcasts
 {
     /// <summary>Answers an offer.</summary>
@@ -27,18 +27,18 @@ internal sealed partial class TreeBroadcasts
             Acknowledge(from, offer.Id, offer.Height, reached: null, turn);
     }
 
-    /// <summary>Processes the acknowledgement of a payload or of a request to serve a region.</summary>
+    /// <summary>Processes the acknowledgement of a payload or of a request to serve a subtree.</summary>
     public void OnAck(Contact from, AckFrame ack, Turn turn)
     {
         _timeouts.Loaded(from, ack.Load);
-        if (MessageOf(ack.Id)?.OpenRegionOf(from.Id, ack.Height, isServe: ack.Reached == 0) is not { } task)
+        if (MessageOf(ack.Id)?.OpenSubtreeOf(from.Id, ack.Height, isServe: ack.Reached == 0) is not { } task)
         {
             _counters.LateAnswers++;
             return;
         }
 
         // Measure late acknowledgements too, so that time-outs grow if all answers are slow.
-        if (task is { IsFirstTry: true, IsTimed: true, Phase: RegionPhase.Sent or RegionPhase.Offered } && task.Delegate?.Id == from.Id)
+        if (task is { IsFirstTry: true, IsTimed: true, Phase: SubtreePhase.Sent or SubtreePhase.Offered } && task.Delegate?.Id == from.Id)
             _failover.Measured(from, turn.Now - task.SentAt, turn, mayHaveWaited: DelaysAcks);
 
         if (task.Message.Header.WantsReach && ack.Reached is null)
@@ -53,7 +53,7 @@ internal sealed partial class TreeBroadcasts
             if (task.Delegate?.Id == from.Id && task.Message.Reach is null)
                 _checks.Plan(task, turn);
 
-            CloseRegion(task, turn);
+            CloseSubtree(task, turn);
         }
     }
 
@@ -63,7 +63,7 @@ internal sealed partial class TreeBroadcasts
         if (_checks.TryPass(from, have.Id, turn.Now))
             return;
 
-        if (MessageOf(have.Id)?.OfferedRegionOf(from) is not { } task)
+        if (MessageOf(have.Id)?.OfferedSubtreeOf(from) is not { } task)
         {
             _counters.LateAnswers++;
         }
@@ -74,14 +74,14 @@ internal sealed partial class TreeBroadcasts
         }
         else
         {
-            CloseRegion(task, turn);
+            CloseSubtree(task, turn);
         }
     }
 
-    /// <summary>Handles a delegate that has become a leaf. It has the message, but another peer must serve its region.</summary>
+    /// <summary>Handles a delegate that has become a leaf. It has the message, but another peer must serve its subtree.</summary>
     public void OnDelegateIsLeaf(Contact from, MessageId id, Turn turn)
     {
-        if (MessageOf(id)?.RegionOf(from) is not { } task)
+        if (MessageOf(id)?.SubtreeOf(from) is not { } task)
         {
             _counters.LateAnswers++;
             return;
@@ -100,12 +100,12 @@ internal sealed partial class TreeBroadcasts
             if (_memory.Find(want.Id) is null)
                 return;
 
-            var again = new RegionTask(MessageFor(lost.Message.Held, lost.Message.Header), from, lost.Region.Length, lost.IsComplete);
+            var again = new SubtreeTask(MessageFor(lost.Message.Held, lost.Message.Header), from, lost.Subtree.Length, lost.IsComplete);
             _failover.Begin(again, from, turn);
             return;
         }
 
-        if (MessageOf(want.Id)?.OfferedRegionOf(from) is not { } task)
+        if (MessageOf(want.Id)?.OfferedSubtreeOf(from) is not { } task)
         {
             _counters.LateAnswers++;
             return;
@@ -116,7 +116,7 @@ internal sealed partial class TreeBroadcasts
     }
 
     /// <summary>
-    /// Serves a region for another peer that found nobody there. It only makes offers, because most of the region may be served
+    /// Serves a subtree for another peer that found nobody there. It only makes offers, because most of the subtree may be served
     /// already.
     /// </summary>
     public void OnServe(Contact from, ServeFrame serve, Turn turn)
@@ -127,26 +127,26 @@ internal sealed partial class TreeBroadcasts
             return;
         }
 
-        var region = new Region(serve.Point, serve.Length);
+        var subtree = new Subtree(serve.Point, serve.Length);
         var header = (held.Work as TreeMessage)?.Header ?? new HopHeader(serve.Id, BroadcastPlan.Tree, MaxHops / 2, held.Hops).Next();
-        Acknowledge(from, serve.Id, region.Height, reached: 0, turn);
-        if (region.Contains(turn.Neighbours.Table.Self))
-            ServeDifference(held, header, region.Height, turn);
+        Acknowledge(from, serve.Id, subtree.Height, reached: 0, turn);
+        if (subtree.Contains(turn.Neighbours.Table.Self))
+            ServeDifference(held, header, subtree.Height, turn);
         else
-            ServeElsewhere(held, header, region, turn);
+            ServeElsewhere(held, header, subtree, turn);
     }
 
-    /// <summary>Acknowledged broadcast: processes a delegate's report that its region is served.</summary>
+    /// <summary>Acknowledged broadcast: processes a delegate's report that its subtree is served.</summary>
     public void OnDone(Contact from, DoneFrame done, Turn turn)
     {
-        if (MessageOf(done.Id)?.OpenRegionOf(from.Id, done.Height, isServe: false) is not { } task)
+        if (MessageOf(done.Id)?.OpenSubtreeOf(from.Id, done.Height, isServe: false) is not { } task)
         {
             _counters.LateAnswers++;
             return;
         }
 
         task.Reached = done.Reached;
-        CloseRegion(task, turn);
+        CloseSubtree(task, turn);
     }
 
     /// <summary>Handles a frame that could not be sent because the contact is unreachable.</summary>
@@ -154,9 +154,9 @@ internal sealed partial class TreeBroadcasts
     {
         var task = frame switch
         {
-            BroadcastFrame payload => MessageOf(payload.Header.Id)?.OpenRegionOf(contact.Id, payload.Header.Height, isServe: false),
-            OfferFrame offer => MessageOf(offer.Id)?.OpenRegionOf(contact.Id, offer.Height, isServe: false),
-            ServeFrame serve => MessageOf(serve.Id)?.OpenRegionOf(contact.Id, PeerId.Bits - serve.Length, isServe: true),
+            BroadcastFrame payload => MessageOf(payload.Header.Id)?.OpenSubtreeOf(contact.Id, payload.Header.Height, isServe: false),
+            OfferFrame offer => MessageOf(offer.Id)?.OpenSubtreeOf(contact.Id, offer.Height, isServe: false),
+            ServeFrame serve => MessageOf(serve.Id)?.OpenSubtreeOf(contact.Id, PeerId.Bits - serve.Length, isServe: true),
             _ => null,
         };
         if (task is null)

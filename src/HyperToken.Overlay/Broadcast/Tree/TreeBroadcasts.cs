@@ -9,7 +9,7 @@ namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
 /// The tree plan at one peer (docs/broadcast.md). A peer that receives a payload with height h serves its own buckets below h:
-/// it divides them into regions and sends the message to one delegate in each. Every payload is acknowledged, and silent
+/// it divides them into subtrees and sends the message to one delegate in each. Every payload is acknowledged, and silent
 /// delegates are replaced.
 /// </summary>
 internal sealed partial class TreeBroadcasts
@@ -21,16 +21,23 @@ internal sealed partial class TreeBroadcasts
     private readonly MessageMemory _memory;
     private readonly RandomSource _random;
     private readonly PeerCounters _counters;
-    private readonly RegionSplit _split;
+    private readonly SubtreeSplit _split;
     private readonly AnswerTimeouts _timeouts;
-    private readonly RegionTimers _timers = new();
-    private readonly RegionFailover _failover;
+    private readonly SubtreeTimers _timers = new();
+    private readonly SubtreeFailover _failover;
     private readonly ReachReports _reach = new();
     private readonly Aftercare _aftercare;
-    private readonly RegionChecks _checks;
+    private readonly SubtreeChecks _checks;
 
     public TreeBroadcasts(
-        TreeSettings settings, int meshFanOut, MessageMemory memory, RandomSource random, PeerCounters counters, RegionSplit split, PublishWindow window, OwnChunks chunks)
+        TreeSettings settings,
+        int meshFanOut,
+        MessageMemory memory,
+        RandomSource random,
+        PeerCounters counters,
+        SubtreeSplit split,
+        PublishWindow window,
+        OwnChunks chunks)
     {
         Own = new OwnBroadcasts(window, chunks);
         _settings = settings;
@@ -41,8 +48,8 @@ internal sealed partial class TreeBroadcasts
         _counters = counters;
         _split = split;
         _timeouts = new AnswerTimeouts(settings);
-        _failover = new RegionFailover(settings, _timeouts, _timers, random, counters);
-        _checks = new RegionChecks(settings, _timeouts, Scores, random, counters);
+        _failover = new SubtreeFailover(settings, _timeouts, _timers, random, counters);
+        _checks = new SubtreeChecks(settings, _timeouts, Scores, random, counters);
     }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
@@ -54,8 +61,8 @@ internal sealed partial class TreeBroadcasts
     /// <inheritdoc cref="MessageMemory.Scores"/>
     public NeighbourScores Scores => _memory.Scores;
 
-    /// <summary>The number of unserved regions over all messages.</summary>
-    public int OpenRegions => _failover.Open;
+    /// <summary>The number of unserved subtrees over all messages.</summary>
+    public int OpenSubtrees => _failover.Open;
 
     /// <summary>The messages of this peer that others have yet to acknowledge.</summary>
     public OwnBroadcasts Own { get; }
@@ -75,7 +82,7 @@ internal sealed partial class TreeBroadcasts
     public int Publish(HeldMessage held, BroadcastPlan plan, TimeSpan? reachLimit, Turn turn)
     {
         var header = new HopHeader(held.Id, plan, MaxHops - 1, 1, WantsReach: reachLimit is not null);
-        var regions = Serve(held, header, 0, PeerId.Bits, ModeFor(held), turn);
+        var subtrees = Serve(held, header, 0, PeerId.Bits, ModeFor(held), turn);
         if (held.Work is TreeMessage { Open: > 0 } message)
         {
             Own.Published(message);
@@ -85,7 +92,7 @@ internal sealed partial class TreeBroadcasts
         if (reachLimit is { } limit)
             _reach.Begin(MessageFor(held, header), turn.Now + limit, turn.Output);
 
-        return regions;
+        return subtrees;
     }
 
     /// <summary>Publishes a chunk of this peer: another peer spreads it to everybody.</summary>
@@ -166,7 +173,7 @@ internal sealed partial class TreeBroadcasts
     }
 
     private void HandOn(Contact first, HeldMessage chunk, in HopHeader header, Turn turn) =>
-        _failover.Begin(new RegionTask(MessageFor(chunk, header), first, length: 0, isComplete: false), first, turn);
+        _failover.Begin(new SubtreeTask(MessageFor(chunk, header), first, length: 0, isComplete: false), first, turn);
 
     /// <summary>Serves the buckets that were not served before, by offers only: a second payload might be a duplicate.</summary>
     private void ServeDifference(HeldMessage held, in HopHeader header, int height, Turn turn)
@@ -175,24 +182,24 @@ internal sealed partial class TreeBroadcasts
             Serve(held, header, held.Served, height, ServeMode.Offer, turn);
     }
 
-    /// <summary>Serves a region that does not contain this peer, by offering the message to the contacts it knows there.</summary>
-    private void ServeElsewhere(HeldMessage held, in HopHeader header, in Region region, Turn turn)
+    /// <summary>Serves a subtree that does not contain this peer, by offering the message to the contacts it knows there.</summary>
+    private void ServeElsewhere(HeldMessage held, in HopHeader header, in Subtree subtree, Turn turn)
     {
-        var entries = turn.Neighbours.Table.BucketOf(region.Point);
+        var entries = turn.Neighbours.Table.BucketOf(subtree.Point);
         foreach (ref readonly var entry in entries)
         {
-            if (!region.Contains(entry.Contact.Id) || !_memory.MayPassOn(held))
+            if (!subtree.Contains(entry.Contact.Id) || !_memory.MayPassOn(held))
                 continue;
 
-            var task = new RegionTask(MessageFor(held, header), entry.Contact, region.Length, isComplete: false);
+            var task = new SubtreeTask(MessageFor(held, header), entry.Contact, subtree.Length, isComplete: false);
             _failover.Begin(task, turn);
             ReportIfClosed(task, turn);
             return;
         }
     }
 
-    /// <summary>Divides the buckets between two heights into regions and starts to serve each of them.</summary>
-    /// <returns>The number of regions.</returns>
+    /// <summary>Divides the buckets between two heights into subtrees and starts to serve each of them.</summary>
+    /// <returns>The number of subtrees.</returns>
     private int Serve(HeldMessage held, in HopHeader header, int from, int below, ServeMode mode, Turn turn, PeerId? origin = null)
     {
         held.Served = (ushort)Math.Max(held.Served, below);
@@ -211,20 +218,20 @@ internal sealed partial class TreeBroadcasts
             _split.PutLargestFirst();
         if (!_split.Parts.IsEmpty && !_memory.MayPassOn(held))
             _split.Clear();
-        var regions = 0;
+        var subtrees = 0;
         foreach (ref readonly var part in _split.Parts)
         {
             var candidates = _split.CandidatesOf(part);
             var chosen = DelegateChoice.Of(candidates, _settings, turn, _random, Scores);
-            if (chosen is null && RegionSplit.IsDead(candidates))
+            if (chosen is null && SubtreeSplit.IsDead(candidates))
             {
                 _counters.RegionsSkipped++;
                 continue;
             }
 
-            regions++;
+            subtrees++;
             var message = MessageFor(held, header);
-            var task = new RegionTask(message, candidates[0].Contact, part.Length, part.IsComplete) { IsAftercare = mode == ServeMode.Aftercare };
+            var task = new SubtreeTask(message, candidates[0].Contact, part.Length, part.IsComplete) { IsAftercare = mode == ServeMode.Aftercare };
             if (chosen is null)
                 _failover.Begin(task, turn);
             else if (mode != ServeMode.Send)
@@ -234,7 +241,7 @@ internal sealed partial class TreeBroadcasts
         }
 
         _split.Clear();
-        return regions;
+        return subtrees;
     }
 
     /// <summary>A payload sent to a dead peer wastes its bytes, while an offer costs a round trip. Only large payloads are worth that.</summary>
@@ -253,20 +260,20 @@ internal sealed partial class TreeBroadcasts
 
     private TreeMessage? MessageOf(MessageId id) => _memory.Find(id)?.Work as TreeMessage;
 
-    private void ReportIfClosed(RegionTask task, Turn turn)
+    private void ReportIfClosed(SubtreeTask task, Turn turn)
     {
         if (!task.IsOpen)
             ReportProgress(task.Message, hasAnswered: false, turn);
     }
 
-    private void CloseRegion(RegionTask task, Turn turn)
+    private void CloseSubtree(SubtreeTask task, Turn turn)
     {
         _failover.Close(task);
         ReportProgress(task.Message, hasAnswered: true, turn);
     }
 
     /// <summary>
-    /// Once all regions of a message are served, reports the number of reached peers if that is wanted, and frees the state.
+    /// Once all subtrees of a message are served, reports the number of reached peers if that is wanted, and frees the state.
     /// </summary>
     private void ReportProgress(TreeMessage message, bool hasAnswered, Turn turn)
     {

@@ -4,7 +4,7 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Broadcast.Tree;
 
-/// <summary>A message that this peer is forwarding, with its regions.</summary>
+/// <summary>A message that this peer is forwarding, with its subtrees.</summary>
 internal sealed class TreeMessage
 {
     public TreeMessage(HeldMessage held, HopHeader header)
@@ -18,32 +18,32 @@ internal sealed class TreeMessage
     /// <summary>The hop header for the next hop, without the height.</summary>
     public HopHeader Header { get; }
 
-    /// <summary>All regions. Served ones are kept, because their delegates may be asked for help.</summary>
-    public List<RegionTask> Regions { get; } = [];
+    /// <summary>All subtrees. Served ones are kept, because their delegates may be asked for help.</summary>
+    public List<SubtreeTask> Subtrees { get; } = [];
 
-    /// <summary>The number of unserved regions.</summary>
+    /// <summary>The number of unserved subtrees.</summary>
     public int Open { get; set; }
 
-    /// <summary>Whether this peer published the message and some regions are still unserved.</summary>
+    /// <summary>Whether this peer published the message and some subtrees are still unserved.</summary>
     public bool IsOwnUnacknowledged { get; set; }
 
     /// <summary>Whether this peer published the message, and the next one may have to wait for its acknowledgements.</summary>
     public bool IsOwnUnderWay { get; set; }
 
-    /// <summary>Whether this peer published the message, and a region that is not silent has yet to acknowledge it.</summary>
+    /// <summary>Whether this peer published the message, and a subtree that is not silent has yet to acknowledge it.</summary>
     public bool IsOwnAwaited { get; set; }
 
-    /// <summary>Whether a leaf handed the message to this peer, and some regions are still unserved.</summary>
+    /// <summary>Whether a leaf handed the message to this peer, and some subtrees are still unserved.</summary>
     public bool IsTakenOver { get; set; }
 
-    /// <summary>The number of regions that are still expected to acknowledge the message.</summary>
+    /// <summary>The number of subtrees that are still expected to acknowledge the message.</summary>
     public int Expected
     {
         get
         {
             var expected = 0;
-            foreach (var region in Regions)
-                expected += region is { IsSilent: false, Phase: not (RegionPhase.Served or RegionPhase.Awaited) } ? 1 : 0;
+            foreach (var subtree in Subtrees)
+                expected += subtree is { IsSilent: false, Phase: not (SubtreePhase.Served or SubtreePhase.Awaited) } ? 1 : 0;
 
             return expected;
         }
@@ -52,49 +52,49 @@ internal sealed class TreeMessage
     /// <summary>Acknowledged broadcast: the count of reached peers. Null for other broadcasts.</summary>
     public ReachTally? Reach { get; set; }
 
-    /// <summary>Returns the open region of this height that a contact serves or lies in, or null.</summary>
+    /// <summary>Returns the open subtree of this height that a contact serves or lies in, or null.</summary>
     /// <param name="id">The contact that sent the frame.</param>
     /// <param name="height">The height in the frame.</param>
-    /// <param name="isServe">Whether the frame may answer a request to serve a region. Such a region need not contain the contact.</param>
-    public RegionTask? OpenRegionOf(in PeerId id, int height, bool isServe)
+    /// <param name="isServe">Whether the frame may answer a request to serve a subtree, which need not contain the contact.</param>
+    public SubtreeTask? OpenSubtreeOf(in PeerId id, int height, bool isServe)
     {
-        RegionTask? own = null;
-        foreach (var region in Regions)
+        SubtreeTask? own = null;
+        foreach (var subtree in Subtrees)
         {
-            if (!region.IsOpen || region.Height != height)
+            if (!subtree.IsOpen || subtree.Height != height)
                 continue;
-            if (isServe && region.Phase == RegionPhase.AskedToServe && region.Delegate?.Id == id)
-                return region;
-            if (own is null && region.Contains(id))
-                own = region;
+            if (isServe && subtree.Phase == SubtreePhase.AskedToServe && subtree.Delegate?.Id == id)
+                return subtree;
+            if (own is null && subtree.Contains(id))
+                own = subtree;
         }
 
         return own;
     }
 
-    /// <summary>Returns the open region that a contact was given or offered, or null.</summary>
-    public RegionTask? RegionOf(Contact contact) =>
-        Regions.Find(region => region.IsOpen && region.Delegate?.Id == contact.Id) ?? OfferedRegionOf(contact);
+    /// <summary>Returns the open subtree that a contact was given or offered, or null.</summary>
+    public SubtreeTask? SubtreeOf(Contact contact) =>
+        Subtrees.Find(subtree => subtree.IsOpen && subtree.Delegate?.Id == contact.Id) ?? OfferedSubtreeOf(contact);
 
-    /// <summary>Returns the open region for which a contact was offered the message, preferably in the current round, or null.</summary>
-    public RegionTask? OfferedRegionOf(Contact contact)
+    /// <summary>Returns the open subtree for which a contact was offered the message, preferably in the current round, or null.</summary>
+    public SubtreeTask? OfferedSubtreeOf(Contact contact)
     {
-        RegionTask? earlier = null;
-        foreach (var region in Regions)
+        SubtreeTask? earlier = null;
+        foreach (var subtree in Subtrees)
         {
-            if (region is not { IsOpen: true, Offers: { } offers } || offers.TriesOf(contact) == 0)
+            if (subtree is not { IsOpen: true, Offers: { } offers } || offers.TriesOf(contact) == 0)
                 continue;
             if (offers.IsInRound(contact))
-                return region;
+                return subtree;
 
-            earlier ??= region;
+            earlier ??= subtree;
         }
 
         return earlier;
     }
 }
 
-/// <summary>How to start serving regions.</summary>
+/// <summary>How to start serving subtrees.</summary>
 internal enum ServeMode
 {
     /// <summary>Send the payload to the delegates.</summary>

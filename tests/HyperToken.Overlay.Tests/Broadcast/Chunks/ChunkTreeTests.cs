@@ -10,7 +10,7 @@ namespace HyperToken.Overlay.Tests.Broadcast.Chunks;
 public sealed class ChunkTreeTests
 {
     [Fact]
-    public void The_largest_regions_should_get_a_chunk_first()
+    public void The_largest_subtrees_should_get_a_chunk_first()
     {
         var rig = new TreeRig(Ids.Peers(300)[1..]);
         var film = rig.Body(TreeTables.Self, payloadBytes: 100_000) with { Origin = PeerId.Derive(7, 7) };

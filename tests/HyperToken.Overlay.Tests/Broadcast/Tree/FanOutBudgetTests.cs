@@ -47,7 +47,7 @@ public sealed class FanOutBudgetTests
         Assert.Equal(expected, FanOutBudget.Of(Settings.FanOut, load, mean, hops: 3, PeerId.Bits));
 
     [Fact]
-    public void There_should_be_one_region_at_least() =>
+    public void There_should_be_one_subtree_at_least() =>
         Assert.Equal(1, FanOutBudget.Of(2, load: 2_100, meanLoad: 1_000, hops: 1, PeerId.Bits));
 
     private static int Of(int hops, int below) => FanOutBudget.Of(Settings.FanOut, load: 1_600, meanLoad: 1_000, hops, below);

@@ -13,7 +13,7 @@ public sealed class ReachReportsTests
     private readonly TreeRig _rig = new(TreeTables.InBucket(250, 3));
 
     [Fact]
-    public void The_origin_should_hear_the_sum_once_all_regions_are_served()
+    public void The_origin_should_hear_the_sum_once_all_subtrees_are_served()
     {
         var id = _rig.Publish(reachLimit: Limit);
         var payloads = _rig.TakePayloads();

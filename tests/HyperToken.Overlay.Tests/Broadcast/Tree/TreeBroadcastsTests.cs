@@ -15,7 +15,7 @@ public sealed class TreeBroadcastsTests
     private static readonly Contact[] Near = TreeTables.InBucket(254, 20);
 
     [Fact]
-    public void A_message_of_ones_own_should_go_to_one_contact_of_each_region_with_its_height()
+    public void A_message_of_ones_own_should_go_to_one_contact_of_each_subtree_with_its_height()
     {
         var rig = new TreeRig([.. Far, .. Near]);
         var id = rig.Publish();
@@ -25,8 +25,8 @@ public sealed class TreeBroadcastsTests
         foreach (var (to, frame) in payloads)
         {
             Assert.Equal(new HopHeader(id, BroadcastPlan.Tree, TimeToLive: 63, Hops: 1, frame.Header.Height), frame.Header);
-            var region = new Region(to.Id, PeerId.Bits - frame.Header.Height);
-            Assert.Single(payloads, other => region.Contains(other.To.Id));
+            var subtree = new Subtree(to.Id, PeerId.Bits - frame.Header.Height);
+            Assert.Single(payloads, other => subtree.Contains(other.To.Id));
         }
 
         Assert.Equal(1, rig.Router.OwnUnacknowledged);
@@ -227,7 +227,7 @@ public sealed class TreeBroadcastsTests
     }
 
     [Fact]
-    public void A_request_to_serve_ones_own_region_should_be_served_by_offers()
+    public void A_request_to_serve_ones_own_subtree_should_be_served_by_offers()
     {
         var rig = new TreeRig([.. Far, .. TreeTables.InBucket(240, 2)]);
         var body = rig.Body(Ids.Of(50));
@@ -240,7 +240,7 @@ public sealed class TreeBroadcastsTests
     }
 
     [Fact]
-    public void A_request_to_serve_another_region_should_be_passed_on_to_those_known_there()
+    public void A_request_to_serve_another_subtree_should_be_passed_on_to_those_known_there()
     {
         var rig = new TreeRig(Far);
         var body = rig.Body(Ids.Of(50));

@@ -6,31 +6,31 @@ using HyperToken.Overlay.Strategy;
 namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
-/// Divides the part of the id space that a peer serves into regions. It starts with one region per bucket and keeps halving the
+/// Divides the part of the id space that a peer serves into subtrees. It starts with one subtree per bucket and keeps halving the
 /// largest by its next bit until the fan-out is reached. Compared with one delegate per bucket, this halves the number of hops
-/// at no extra copies. Regions that are known completely can be halved freely. A peer knows the k contacts closest to it, so
-/// those are the buckets that hold no others. Other regions are halved only if both halves have enough trusted contacts. A
+/// at no extra copies. Subtrees that are known completely can be halved freely. A peer knows the k contacts closest to it, so
+/// those are the buckets that hold no others. Other subtrees are halved only if both halves have enough trusted contacts. A
 /// bucket that is not full proves nothing, because it may have lost its dead contacts. Instances are working memory and serve
 /// one peer at a time.
 /// </summary>
-internal sealed class RegionSplit
+internal sealed class SubtreeSplit
 {
     private readonly List<Candidate> _candidates = [];
     private readonly List<Part> _parts = [];
 
-    /// <summary>The resulting regions.</summary>
+    /// <summary>The resulting subtrees.</summary>
     public ReadOnlySpan<Part> Parts => CollectionsMarshal.AsSpan(_parts);
 
-    /// <summary>Returns the contacts of a region, at least one.</summary>
+    /// <summary>Returns the contacts of a subtree, at least one.</summary>
     public ReadOnlySpan<Candidate> CandidatesOf(in Part part) => CollectionsMarshal.AsSpan(_candidates).Slice(part.Start, part.Count);
 
-    /// <summary>Divides the buckets between two heights into regions.</summary>
+    /// <summary>Divides the buckets between two heights into subtrees.</summary>
     /// <param name="table">The peer's routing table.</param>
     /// <param name="timeouts">The peer's estimates for its contacts.</param>
     /// <param name="from">The lowest bucket to serve, 0 to 256.</param>
     /// <param name="below">The end of the buckets to serve, exclusive, 0 to 256.</param>
     /// <param name="settings">The minimum number of trusted contacts per half.</param>
-    /// <param name="fanOut">The number of regions to aim for.</param>
+    /// <param name="fanOut">The number of subtrees to aim for.</param>
     /// <param name="needs">The abilities that the contacts need.</param>
     /// <param name="origin">The origin of a chunk, which has it. Null for other messages, which come back only by chance.</param>
     public void Divide(
@@ -47,12 +47,12 @@ internal sealed class RegionSplit
     }
 
     /// <summary>
-    /// Puts the largest regions first. Copies of a chunk leave one after another, and the whole network waits for the largest
-    /// region.
+    /// Puts the largest subtrees first. Copies of a chunk leave one after another, and the whole network waits for the largest
+    /// subtree.
     /// </summary>
     public void PutLargestFirst() => _parts.Sort(static (one, other) => one.Length.CompareTo(other.Length));
 
-    /// <summary>Whether all contacts of a region seem dead.</summary>
+    /// <summary>Whether all contacts of a subtree seem dead.</summary>
     public static bool IsDead(ReadOnlySpan<Candidate> candidates)
     {
         foreach (ref readonly var candidate in candidates)
@@ -71,7 +71,7 @@ internal sealed class RegionSplit
         _parts.Clear();
     }
 
-    /// <summary>Adds a bucket as a region. <paramref name="nearer"/> is the number of live contacts in lower buckets.</summary>
+    /// <summary>Adds a bucket as a subtree. <paramref name="nearer"/> is the number of live contacts in lower buckets.</summary>
     /// <returns>The number of live contacts in the bucket.</returns>
     private int Add(NeighbourSnapshot table, int bucket, AnswerTimeouts timeouts, int nearer, bool isServed, PlanSet needs, PeerId? origin)
     {
@@ -156,21 +156,21 @@ internal sealed class RegionSplit
         return count;
     }
 
-    /// <summary>A region, which is a run of candidates.</summary>
+    /// <summary>A subtree, which is a run of candidates.</summary>
     /// <param name="Start">The index of the first candidate.</param>
     /// <param name="Count">The number of candidates, at least 1.</param>
-    /// <param name="Length">The number of leading bits that all ids of the region share.</param>
-    /// <param name="IsComplete">Whether the candidates are most likely all peers of the region.</param>
-    /// <param name="IsFinal">Whether the region cannot be halved further.</param>
+    /// <param name="Length">The number of leading bits that all ids of the subtree share.</param>
+    /// <param name="IsComplete">Whether the candidates are most likely all peers of the subtree.</param>
+    /// <param name="IsFinal">Whether the subtree cannot be halved further.</param>
     internal readonly record struct Part(int Start, int Count, int Length, bool IsComplete, bool IsFinal);
 }
 
-/// <summary>A region of the id space: all ids that share a number of leading bits with a point.</summary>
-/// <param name="Point">Any id within the region.</param>
+/// <summary>A subtree of the id space: all ids that share a number of leading bits with a point.</summary>
+/// <param name="Point">Any id within the subtree.</param>
 /// <param name="Length">The number of shared leading bits, 0 to 256.</param>
-internal readonly record struct Region(PeerId Point, int Length)
+internal readonly record struct Subtree(PeerId Point, int Length)
 {
-    /// <summary>The height to serve. A peer in the region that serves its buckets below this height serves the whole region.</summary>
+    /// <summary>The height to serve. A peer in the subtree that serves its buckets below this height serves the whole subtree.</summary>
     public ushort Height => (ushort)(PeerId.Bits - Length);
 
     public bool Contains(in PeerId id) => Point.DistanceTo(id).LeadingZeros >= Length;

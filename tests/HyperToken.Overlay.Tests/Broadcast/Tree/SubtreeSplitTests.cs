@@ -8,13 +8,13 @@ using HyperToken.Overlay.Tests.Support;
 namespace HyperToken.Overlay.Tests.Broadcast.Tree;
 
 [Properties(Arbitrary = [typeof(OverlayArbitraries)], Replay = Fixed.Replay, MaxTest = 200)]
-public sealed class RegionSplitTests
+public sealed class SubtreeSplitTests
 {
     private static readonly TreeSettings Settings = new();
-    private readonly RegionSplit _split = new();
+    private readonly SubtreeSplit _split = new();
 
     [Property]
-    public void Regions_should_be_disjoint_and_hold_every_contact_to_be_served(ulong seed, byte lowest, byte size, byte fanOut)
+    public void Subtrees_should_be_disjoint_and_hold_every_contact_to_be_served(ulong seed, byte lowest, byte size, byte fanOut)
     {
         var table = TreeTables.Random(seed, size * 4, suspectPercent: (int)(seed % 40));
         Divide(table, from: lowest, below: PeerId.Bits, fanOut);
@@ -25,13 +25,13 @@ public sealed class RegionSplitTests
         Assert.Equal(served.Count, held.Count);
         foreach (var part in Parts())
         {
-            var region = RegionOf(part);
-            Assert.Equal(Contacts(part).Order(), served.Where(id => region.Contains(id)).Order());
+            var subtree = SubtreeOf(part);
+            Assert.Equal(Contacts(part).Order(), served.Where(id => subtree.Contains(id)).Order());
         }
     }
 
     [Property]
-    public void A_region_should_lie_in_one_bucket_and_never_hold_the_peer_itself(ulong seed, byte size, byte fanOut)
+    public void A_subtree_should_lie_in_one_bucket_and_never_hold_the_peer_itself(ulong seed, byte size, byte fanOut)
     {
         var table = TreeTables.Random(seed, size * 4);
         Divide(table, 0, PeerId.Bits, fanOut);
@@ -39,13 +39,13 @@ public sealed class RegionSplitTests
         {
             var buckets = Contacts(part).Select(id => table.Self.DistanceTo(id).BucketIndex).Distinct().ToList();
             Assert.Single(buckets);
-            Assert.InRange(RegionOf(part).Height, 0, buckets[0]);
-            Assert.False(RegionOf(part).Contains(table.Self));
+            Assert.InRange(SubtreeOf(part).Height, 0, buckets[0]);
+            Assert.False(SubtreeOf(part).Contains(table.Self));
         }
     }
 
     [Property]
-    public void Regions_should_be_as_many_as_the_fan_out_at_most_but_one_for_each_bucket_at_least(ulong seed, byte size, byte fanOut)
+    public void Subtrees_should_be_as_many_as_the_fan_out_at_most_but_one_for_each_bucket_at_least(ulong seed, byte size, byte fanOut)
     {
         var table = TreeTables.Random(seed, size * 4);
         var buckets = Tables.All(table).Select(entry => table.Self.DistanceTo(entry.Contact.Id).BucketIndex).Distinct().Count();
@@ -83,15 +83,15 @@ public sealed class RegionSplitTests
         var table = Tables.Snapshot(TreeTables.Self, Enumerable.Range(240, 10).SelectMany(bucket => TreeTables.InBucket(bucket, 1)));
         Divide(table, from: 243, below: 246, fanOut: 24);
         Assert.Equal([243, 244, 245], Parts().Select(part => BucketOf(part, table)).Order());
-        Assert.All(Parts(), part => Assert.Equal(BucketOf(part, table), RegionOf(part).Height));
+        Assert.All(Parts(), part => Assert.Equal(BucketOf(part, table), SubtreeOf(part).Height));
     }
 
     [Fact]
-    public void The_highest_region_should_be_halved_first()
+    public void The_highest_subtree_should_be_halved_first()
     {
         var table = Table((255, 20), (254, 20), (253, 4));
         Divide(table, 0, PeerId.Bits, fanOut: 4);
-        Assert.Equal([253, 254, 254, 254], Parts().Select(part => (int)RegionOf(part).Height).Order());
+        Assert.Equal([253, 254, 254, 254], Parts().Select(part => (int)SubtreeOf(part).Height).Order());
     }
 
     [Fact]
@@ -133,7 +133,7 @@ public sealed class RegionSplitTests
     }
 
     [Fact]
-    public void Contacts_that_cannot_route_the_plan_should_be_in_no_region()
+    public void Contacts_that_cannot_route_the_plan_should_be_in_no_subtree()
     {
         var other = new Contact(TreeTables.InBucket(255, 1, seed: 99)[0].Id, plans: PlanSet.Epidemic);
         var table = Tables.Snapshot(TreeTables.Self, [other, .. TreeTables.InBucket(255, 3)]);
@@ -147,15 +147,15 @@ public sealed class RegionSplitTests
     {
         var contacts = new[] { 0, 1, 2, 3 }.Select(rest => new Contact(Ids.InBucket(TreeTables.Self, 2, rest))).ToArray();
         Divide(Tables.Snapshot(TreeTables.Self, contacts), 0, PeerId.Bits, fanOut: 24);
-        Assert.Equal([0, 0, 0, 0], Parts().Select(part => (int)RegionOf(part).Height));
+        Assert.Equal([0, 0, 0, 0], Parts().Select(part => (int)SubtreeOf(part).Height));
     }
 
     [Fact]
-    public void A_region_should_be_dead_when_nobody_in_it_is_worth_asking()
+    public void A_subtree_should_be_dead_when_nobody_in_it_is_worth_asking()
     {
-        Assert.True(RegionSplit.IsDead([Candidate(Trust.Dead), Candidate(Trust.Dead)]));
-        Assert.False(RegionSplit.IsDead([Candidate(Trust.Dead), Candidate(Trust.Doubtful)]));
-        Assert.False(RegionSplit.IsDead([Candidate(Trust.Trusted)]));
+        Assert.True(SubtreeSplit.IsDead([Candidate(Trust.Dead), Candidate(Trust.Dead)]));
+        Assert.False(SubtreeSplit.IsDead([Candidate(Trust.Dead), Candidate(Trust.Doubtful)]));
+        Assert.False(SubtreeSplit.IsDead([Candidate(Trust.Trusted)]));
     }
 
     [Fact]
@@ -176,11 +176,12 @@ public sealed class RegionSplitTests
     private void Divide(NeighbourSnapshot table, int from, int below, int fanOut) =>
         _split.Divide(table, new AnswerTimeouts(Settings), from, below, Settings, fanOut);
 
-    private RegionSplit.Part[] Parts() => _split.Parts.ToArray();
+    private SubtreeSplit.Part[] Parts() => _split.Parts.ToArray();
 
-    private PeerId[] Contacts(RegionSplit.Part part) => _split.CandidatesOf(part).ToArray().Select(candidate => candidate.Contact.Id).ToArray();
+    private PeerId[] Contacts(SubtreeSplit.Part part) =>
+        _split.CandidatesOf(part).ToArray().Select(candidate => candidate.Contact.Id).ToArray();
 
-    private Region RegionOf(RegionSplit.Part part) => new(Contacts(part)[0], part.Length);
+    private Subtree SubtreeOf(SubtreeSplit.Part part) => new(Contacts(part)[0], part.Length);
 
-    private int BucketOf(RegionSplit.Part part, NeighbourSnapshot table) => table.Self.DistanceTo(Contacts(part)[0]).BucketIndex;
+    private int BucketOf(SubtreeSplit.Part part, NeighbourSnapshot table) => table.Self.DistanceTo(Contacts(part)[0]).BucketIndex;
 }

@@ -6,13 +6,13 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
-/// Makes sure that a region gets served. If the delegate is silent, several contacts are offered the message, which costs no
-/// payload. If one of them has served the region, nothing is left to do. Otherwise one that needs the message replaces the
+/// Makes sure that a subtree gets served. If the delegate is silent, several contacts are offered the message, which costs no
+/// payload. If one of them has served the subtree, nothing is left to do. Otherwise one that needs the message replaces the
 /// delegate.
 /// </summary>
-internal sealed class RegionFailover
+internal sealed class SubtreeFailover
 {
-    /// <summary>How often a contact is asked. In a complete region, mostly a single peer, there is nobody else to ask.</summary>
+    /// <summary>How often a contact is asked. In a complete subtree, mostly a single peer, there is nobody else to ask.</summary>
     private const int Tries = 3;
     private const int TriesInComplete = 7;
 
@@ -24,11 +24,11 @@ internal sealed class RegionFailover
 
     private readonly TreeSettings _settings;
     private readonly AnswerTimeouts _timeouts;
-    private readonly RegionTimers _timers;
+    private readonly SubtreeTimers _timers;
     private readonly Substitutes _substitutes;
     private readonly PeerCounters _counters;
 
-    public RegionFailover(TreeSettings settings, AnswerTimeouts timeouts, RegionTimers timers, RandomSource random, PeerCounters counters)
+    public SubtreeFailover(TreeSettings settings, AnswerTimeouts timeouts, SubtreeTimers timers, RandomSource random, PeerCounters counters)
     {
         _settings = settings;
         _timeouts = timeouts;
@@ -40,18 +40,18 @@ internal sealed class RegionFailover
     /// <summary>The number of payloads that this peer has forwarded lately.</summary>
     public ForwardLoad Load { get; } = new();
 
-    /// <summary>The number of unserved regions over all messages.</summary>
+    /// <summary>The number of unserved subtrees over all messages.</summary>
     public int Open { get; private set; }
 
-    /// <summary>Sends the message to the delegate of a new region.</summary>
-    public void Begin(RegionTask task, Contact chosen, Turn turn)
+    /// <summary>Sends the message to the delegate of a new subtree.</summary>
+    public void Begin(SubtreeTask task, Contact chosen, Turn turn)
     {
         Add(task);
         Send(task, chosen, turn);
     }
 
-    /// <summary>Offers a large message to the delegate of a new region before sending it.</summary>
-    public void BeginWithOffer(RegionTask task, Contact chosen, Turn turn)
+    /// <summary>Offers a large message to the delegate of a new subtree before sending it.</summary>
+    public void BeginWithOffer(SubtreeTask task, Contact chosen, Turn turn)
     {
         Add(task);
         task.Delegate = chosen;
@@ -60,36 +60,36 @@ internal sealed class RegionFailover
         WaitForRound(task, turn);
     }
 
-    /// <summary>Offers the message to several contacts of a new region in which none is trusted.</summary>
-    public void Begin(RegionTask task, Turn turn)
+    /// <summary>Offers the message to several contacts of a new subtree in which none is trusted.</summary>
+    public void Begin(SubtreeTask task, Turn turn)
     {
         Add(task);
         NextRound(task, turn);
         task.IsSilent = IsSilent(task, turn.Now);
     }
 
-    /// <summary>Waits until a delegate that has acknowledged reports that its region is served.</summary>
-    public void Await(RegionTask task, Turn turn)
+    /// <summary>Waits until a delegate that has acknowledged reports that its subtree is served.</summary>
+    public void Await(SubtreeTask task, Turn turn)
     {
-        task.Phase = RegionPhase.Awaited;
+        task.Phase = SubtreePhase.Awaited;
         task.Offers = null;
         _timers.Set(task, turn.Now + ProbeInterval);
     }
 
-    /// <summary>Marks a region as served.</summary>
-    public void Close(RegionTask task)
+    /// <summary>Marks a subtree as served.</summary>
+    public void Close(SubtreeTask task)
     {
         if (!task.IsOpen)
             return;
 
-        task.Phase = RegionPhase.Served;
+        task.Phase = SubtreePhase.Served;
         task.Offers = null;
         task.Message.Open--;
         Open--;
     }
 
     /// <summary>Handles a contact that needs an offered message.</summary>
-    public void Wants(RegionTask task, Contact from, Turn turn)
+    public void Wants(SubtreeTask task, Contact from, Turn turn)
     {
         if (!Answered(task, from, OfferRound.Answer.Want, turn))
             return;
@@ -108,24 +108,24 @@ internal sealed class RegionFailover
     }
 
     /// <summary>Excludes a contact that keeps requesting the message. It either refuses the payload or never receives it.</summary>
-    private void PassOver(RegionTask task, Contact contact, Turn turn)
+    private void PassOver(SubtreeTask task, Contact contact, Turn turn)
     {
         task.Offers!.Unreachable(contact);
         if (task.Offers.Silent == 0)
             EndRound(task, turn);
     }
 
-    /// <summary>Handles a contact that has an offered message but serves only a part of the region.</summary>
-    public void HasLess(RegionTask task, Contact from, Turn turn)
+    /// <summary>Handles a contact that has an offered message but serves only a part of the subtree.</summary>
+    public void HasLess(SubtreeTask task, Contact from, Turn turn)
     {
         if (Answered(task, from, OfferRound.Answer.HaveLess, turn) && task.Offers!.Silent == 0)
             EndRound(task, turn);
     }
 
     /// <summary>Handles a contact that cannot be reached.</summary>
-    public void Unreachable(RegionTask task, Contact contact, Turn turn)
+    public void Unreachable(SubtreeTask task, Contact contact, Turn turn)
     {
-        if (task.Offers is { } offers && task.Phase == RegionPhase.Offered)
+        if (task.Offers is { } offers && task.Phase == SubtreePhase.Offered)
         {
             offers.Unreachable(contact);
             if (offers.Silent == 0)
@@ -140,19 +140,20 @@ internal sealed class RegionFailover
         }
     }
 
-    /// <summary>Handles the time-out of a region.</summary>
-    public void TimedOut(RegionTask task, Turn turn)
+    /// <summary>Handles the time-out of a subtree.</summary>
+    public void TimedOut(SubtreeTask task, Turn turn)
     {
         switch (task.Phase)
         {
-            case RegionPhase.Sent when IsOnlyLate(task):
+            case SubtreePhase.Sent when IsOnlyLate(task):
                 task.Delays++;
                 _timers.Set(task, turn.Now + ((1 << task.Delays) * _timeouts.Of(task.Delegate!, turn.Neighbours)));
                 break;
-            case RegionPhase.Sent when task.Message.Held.IsChunk && _timeouts.DueAtOfChunk(task.SentAt, task.Delegate!, turn.Neighbours) is var due && due > turn.Now:
+            case SubtreePhase.Sent when task.Message.Held.IsChunk
+                && _timeouts.DueAtOfChunk(task.SentAt, task.Delegate!, turn.Neighbours) is var due && due > turn.Now:
                 _timers.Set(task, due);
                 break;
-            case RegionPhase.Sent:
+            case SubtreePhase.Sent:
                 _counters.Timeouts++;
                 _timeouts.TimedOut(task.Delegate!, turn.Now);
                 BeginRound(task, turn);
@@ -160,15 +161,15 @@ internal sealed class RegionFailover
                 AskOthers(task, _settings.Offers, maxTries: 1, turn);
                 WaitForRound(task, turn);
                 break;
-            case RegionPhase.Awaited:
+            case SubtreePhase.Awaited:
                 BeginRound(task, turn);
                 Ask(task, task.Delegate!, turn);
                 WaitForRound(task, turn);
                 break;
-            case RegionPhase.Offered:
+            case SubtreePhase.Offered:
                 EndRound(task, turn);
                 break;
-            case RegionPhase.AskedToServe:
+            case SubtreePhase.AskedToServe:
                 _counters.Timeouts++;
                 _timeouts.TimedOut(task.Delegate!, turn.Now);
                 NextRound(task, turn);
@@ -180,7 +181,8 @@ internal sealed class RegionFailover
     /// Whether a delegate goes on sending other frames while everybody is late, so that it is busy and not gone. Offers to others would
     /// only add to its work and theirs.
     /// </summary>
-    private bool IsOnlyLate(RegionTask task) => _timeouts.AreLate && task.Delays < MaxDelays && _timeouts.FramesOf(task.Delegate!) != task.FramesBefore;
+    private bool IsOnlyLate(SubtreeTask task) =>
+        _timeouts.AreLate && task.Delays < MaxDelays && _timeouts.FramesOf(task.Delegate!) != task.FramesBefore;
 
     /// <summary>Records a round trip and passes it on to the routing table if that needs an update, unless the answer may have waited.</summary>
     public void Measured(Contact contact, TimeSpan roundTrip, Turn turn, bool mayHaveWaited = false)
@@ -189,21 +191,21 @@ internal sealed class RegionFailover
             turn.Signal(new RoundTripMeasured(contact.Id, roundTrip));
     }
 
-    private void Add(RegionTask task)
+    private void Add(SubtreeTask task)
     {
-        task.Message.Regions.Add(task);
+        task.Message.Subtrees.Add(task);
         task.Message.Open++;
         Open++;
     }
 
-    private void Send(RegionTask task, Contact to, Turn turn)
+    private void Send(SubtreeTask task, Contact to, Turn turn)
     {
         // Measure only the first payload over an open link. An answer to a second one may belong to the first (Karn's rule), and
         // opening a link takes extra time.
         task.IsFirstTry = task.Delegate?.Id != to.Id || task.SentAt == default;
         task.IsTimed = task.IsFirstTry && (_settings.DialRoundTrips == 0 || turn.Neighbours.HasLink(to.Id));
         task.Delegate = to;
-        task.Phase = RegionPhase.Sent;
+        task.Phase = SubtreePhase.Sent;
         task.SentAt = turn.Now;
         task.FramesBefore = _timeouts.FramesOf(to);
         task.Delays = 0;
@@ -217,13 +219,13 @@ internal sealed class RegionFailover
         turn.Send(to, new BroadcastFrame(task.Message.Header with { Height = task.Height, Age = held.AgeForHeader(turn.Now) }, held.Envelope));
     }
 
-    private void BeginRound(RegionTask task, Turn turn)
+    private void BeginRound(SubtreeTask task, Turn turn)
     {
-        task.Phase = RegionPhase.Offered;
+        task.Phase = SubtreePhase.Offered;
         (task.Offers ??= new OfferRound()).Begin(turn.Now);
     }
 
-    private void Ask(RegionTask task, Contact contact, Turn turn)
+    private void Ask(SubtreeTask task, Contact contact, Turn turn)
     {
         task.Offers!.Ask(contact);
         _counters.OffersSent++;
@@ -231,13 +233,13 @@ internal sealed class RegionFailover
     }
 
     /// <summary>
-    /// Offers the message to further contacts of the region, those asked least often first, and trusted ones before doubtful
+    /// Offers the message to further contacts of the subtree, those asked least often first, and trusted ones before doubtful
     /// ones.
     /// </summary>
     /// <returns>Whether any contact was left to ask.</returns>
-    private bool AskOthers(RegionTask task, int count, int maxTries, Turn turn)
+    private bool AskOthers(SubtreeTask task, int count, int maxTries, Turn turn)
     {
-        var entries = ContactsIn(task.Region, turn.Neighbours.Table);
+        var entries = ContactsIn(task.Subtree, turn.Neighbours.Table);
         var asked = 0;
         while (asked < count && _substitutes.Inside(task, entries, maxTries) is { } contact)
         {
@@ -249,20 +251,20 @@ internal sealed class RegionFailover
     }
 
     /// <summary>
-    /// The contacts in a region, which are in one bucket. A chunk that another peer is to spread to everybody has the whole network as its
-    /// region. Any contact will do for it, and the highest bucket has the most.
+    /// The contacts in a subtree, which are in one bucket. A chunk that another peer is to spread to everybody has the whole network as its
+    /// subtree. Any contact will do for it, and the highest bucket has the most.
     /// </summary>
-    private static ReadOnlySpan<TableEntry> ContactsIn(in Region region, NeighbourSnapshot table)
+    private static ReadOnlySpan<TableEntry> ContactsIn(in Subtree subtree, NeighbourSnapshot table)
     {
         var highest = table.Bucket(PeerId.Bits - 1);
-        var point = region.Point;
-        return region.Length == 0 && !highest.IsEmpty ? highest : table.Bucket(table.Self.DistanceTo(point).BucketIndex);
+        var point = subtree.Point;
+        return subtree.Length == 0 && !highest.IsEmpty ? highest : table.Bucket(table.Self.DistanceTo(point).BucketIndex);
     }
 
     /// <summary>Records an answer. Returns false if it does not belong to the current round.</summary>
-    private bool Answered(RegionTask task, Contact from, OfferRound.Answer answer, Turn turn)
+    private bool Answered(SubtreeTask task, Contact from, OfferRound.Answer answer, Turn turn)
     {
-        if (task is not { Phase: RegionPhase.Offered, Offers: { } offers })
+        if (task is not { Phase: SubtreePhase.Offered, Offers: { } offers })
             return false;
 
         var tries = offers.Answered(from, answer);
@@ -272,7 +274,7 @@ internal sealed class RegionFailover
         return tries > 0;
     }
 
-    private void WaitForRound(RegionTask task, Turn turn)
+    private void WaitForRound(SubtreeTask task, Turn turn)
     {
         // The delegate has already had its time-out, so the round does not wait for it again.
         var longest = TimeSpan.Zero;
@@ -289,7 +291,7 @@ internal sealed class RegionFailover
     }
 
     /// <summary>Another contact could take over. Give the delegate one more regular time-out, because it may have the message.</summary>
-    private void WaitForDelegate(RegionTask task, Turn turn)
+    private void WaitForDelegate(SubtreeTask task, Turn turn)
     {
         var latest = task.Offers!.Since + _timeouts.OnceOf(task.Delegate!, turn.Neighbours);
         if (latest <= turn.Now)
@@ -299,7 +301,7 @@ internal sealed class RegionFailover
     }
 
     /// <summary>Evaluates a round in which all contacts have answered or timed out.</summary>
-    private void EndRound(RegionTask task, Turn turn)
+    private void EndRound(SubtreeTask task, Turn turn)
     {
         var offers = task.Offers!;
         foreach (ref readonly var asked in offers.All)
@@ -321,7 +323,7 @@ internal sealed class RegionFailover
             NextRound(task, turn);
     }
 
-    private bool IsSilent(RegionTask task, Instant now)
+    private bool IsSilent(SubtreeTask task, Instant now)
     {
         foreach (ref readonly var asked in task.Offers!.All)
         {
@@ -332,7 +334,7 @@ internal sealed class RegionFailover
         return true;
     }
 
-    private void NextRound(RegionTask task, Turn turn)
+    private void NextRound(SubtreeTask task, Turn turn)
     {
         BeginRound(task, turn);
         if (AskOthers(task, _settings.Offers + 1, maxTries: 1, turn))
@@ -347,31 +349,31 @@ internal sealed class RegionFailover
             GiveUp(task);
     }
 
-    private void GiveUp(RegionTask task)
+    private void GiveUp(SubtreeTask task)
     {
         _counters.RegionsGivenUp++;
         Close(task);
     }
 
     /// <summary>
-    /// Asks a delegate of another region to serve this one, because several or all of its known contacts are silent. The
+    /// Asks a delegate of another subtree to serve this one, because several or all of its known contacts are silent. The
     /// nearest delegate that has acknowledged knows other peers there. Asking the same contacts again would delay everything
     /// behind them.
     /// </summary>
-    private void Widen(RegionTask task, Contact child, Turn turn)
+    private void Widen(SubtreeTask task, Contact child, Turn turn)
     {
         task.Offers!.HasWidened = true;
         AskToServe(task, child, turn);
     }
 
-    private void AskToServe(RegionTask task, Contact contact, Turn turn)
+    private void AskToServe(SubtreeTask task, Contact contact, Turn turn)
     {
         task.Delegate = contact;
         task.IsTimed = false;
-        task.Phase = RegionPhase.AskedToServe;
+        task.Phase = SubtreePhase.AskedToServe;
         _timers.Set(task, turn.Now + _timeouts.Of(contact, turn.Neighbours));
         _counters.ServesSent++;
-        var region = task.Region;
-        turn.Send(contact, new ServeFrame(task.Message.Held.Id, region.Point, (ushort)region.Length));
+        var subtree = task.Subtree;
+        turn.Send(contact, new ServeFrame(task.Message.Held.Id, subtree.Point, (ushort)subtree.Length));
     }
 }

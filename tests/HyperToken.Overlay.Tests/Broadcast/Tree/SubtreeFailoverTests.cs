@@ -6,13 +6,13 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Tests.Broadcast.Tree;
 
-public sealed class RegionFailoverTests
+public sealed class SubtreeFailoverTests
 {
     private const int Height = 255;
-    private static readonly TreeSettings OneRegion = new() { FanOut = 1 };
+    private static readonly TreeSettings OneSubtree = new() { FanOut = 1 };
 
-    /// <summary>One complete region of six peers.</summary>
-    private readonly TreeRig _rig = new(TreeTables.InBucket(255, 6), OneRegion);
+    /// <summary>One complete subtree of six peers.</summary>
+    private readonly TreeRig _rig = new(TreeTables.InBucket(255, 6), OneSubtree);
 
     [Fact]
     public void The_first_time_out_should_offer_to_the_delegate_and_three_others_without_payload()
@@ -155,7 +155,7 @@ public sealed class RegionFailoverTests
         _rig.WaitUntilDue();
         var (to, serve) = Assert.Single(_rig.TakeServes());
         Assert.Contains(to, offered);
-        Assert.Equal((1, true), (serve.Length, new Region(serve.Point, serve.Length).Contains(to.Id)));
+        Assert.Equal((1, true), (serve.Length, new Subtree(serve.Point, serve.Length).Contains(to.Id)));
         Assert.Empty(_rig.TakePayloads());
         _rig.Receive(to, new AckFrame(id, Height, 0, 0));
         _rig.AssertDone();
@@ -243,9 +243,9 @@ public sealed class RegionFailoverTests
     }
 
     [Fact]
-    public void Peers_of_a_complete_region_should_be_tried_seven_times_each_and_then_it_is_given_up()
+    public void Peers_of_a_complete_subtree_should_be_tried_seven_times_each_and_then_it_is_given_up()
     {
-        var rig = new TreeRig(TreeTables.InBucket(255, 3), OneRegion);
+        var rig = new TreeRig(TreeTables.InBucket(255, 3), OneSubtree);
         rig.Publish();
         rig.TakePayload();
         while (rig.Router.OpenRegions > 0)
@@ -257,10 +257,10 @@ public sealed class RegionFailoverTests
     }
 
     [Fact]
-    public void Contacts_of_a_region_with_others_should_be_tried_three_times_each_and_then_it_is_given_up()
+    public void Contacts_of_a_subtree_with_others_should_be_tried_three_times_each_and_then_it_is_given_up()
     {
         var far = TreeTables.InBucket(255, 20);
-        var rig = new TreeRig([.. TreeTables.InBucket(250, 1), .. far], OneRegion);
+        var rig = new TreeRig([.. TreeTables.InBucket(250, 1), .. far], OneSubtree);
         rig.Publish();
         while (rig.Router.OpenRegions > 0)
             rig.WaitUntilDue();
@@ -318,7 +318,7 @@ public sealed class RegionFailoverTests
     }
 
     [Fact]
-    public void A_child_that_has_taken_over_the_region_should_end_it()
+    public void A_child_that_has_taken_over_the_subtree_should_end_it()
     {
         var rig = TwoBuckets(out var id, out var child);
         AnswerNothing(rig);
@@ -340,7 +340,7 @@ public sealed class RegionFailoverTests
     }
 
     [Fact]
-    public void A_silent_child_should_not_keep_the_region_open_for_ever()
+    public void A_silent_child_should_not_keep_the_subtree_open_for_ever()
     {
         var rig = TwoBuckets(out _, out _);
         while (rig.Router.OpenRegions > 0)
@@ -351,10 +351,10 @@ public sealed class RegionFailoverTests
         Assert.Equal(1, rig.Counters.RegionsGivenUp);
     }
 
-    /// <summary>Two regions with a full bucket each. The nearer one has acknowledged, and the farther one is silent.</summary>
+    /// <summary>Two subtrees with a full bucket each. The nearer one has acknowledged, and the farther one is silent.</summary>
     private static TreeRig TwoBuckets(out MessageId id, out Contact child)
     {
-        var rig = new TreeRig([.. TreeTables.InBucket(255, 20), .. TreeTables.InBucket(254, 20)], OneRegion);
+        var rig = new TreeRig([.. TreeTables.InBucket(255, 20), .. TreeTables.InBucket(254, 20)], OneSubtree);
         id = rig.Publish();
         var (to, payload) = Assert.Single(rig.TakePayloads(), sent => sent.Frame.Header.Height == 254);
         rig.Acknowledge(to, payload);

@@ -3,17 +3,17 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Overlay.Broadcast.Tree;
 
-/// <summary>The delivery of one message to one region, from the first frame until the region is served or given up.</summary>
-internal sealed class RegionTask
+/// <summary>The delivery of one message to one subtree, from the first frame until the subtree is served or given up.</summary>
+internal sealed class SubtreeTask
 {
     private readonly Contact _anchor;
     private readonly ushort _length;
 
     /// <param name="message">The message.</param>
-    /// <param name="anchor">Any contact in the region.</param>
-    /// <param name="length">The number of leading bits that all ids of the region share.</param>
-    /// <param name="isComplete">Whether the routing table most likely contains all peers of the region.</param>
-    public RegionTask(TreeMessage message, Contact anchor, int length, bool isComplete)
+    /// <param name="anchor">Any contact in the subtree.</param>
+    /// <param name="length">The number of leading bits that all ids of the subtree share.</param>
+    /// <param name="isComplete">Whether the routing table most likely contains all peers of the subtree.</param>
+    public SubtreeTask(TreeMessage message, Contact anchor, int length, bool isComplete)
     {
         Message = message;
         _anchor = anchor;
@@ -23,18 +23,18 @@ internal sealed class RegionTask
 
     public TreeMessage Message { get; }
 
-    public Region Region => new(_anchor.Id, _length);
+    public Subtree Subtree => new(_anchor.Id, _length);
 
     public ushort Height => (ushort)(PeerId.Bits - _length);
 
     public bool IsComplete { get; }
 
-    /// <summary>Whether the region is finished as soon as any contact in it has the message, whatever part it serves.</summary>
+    /// <summary>Whether the subtree is finished as soon as any contact in it has the message, whatever part it serves.</summary>
     public bool IsAftercare { get; init; }
 
-    public RegionPhase Phase { get; set; }
+    public SubtreePhase Phase { get; set; }
 
-    /// <summary>The contact that was given the region, or null.</summary>
+    /// <summary>The contact that was given the subtree, or null.</summary>
     public Contact? Delegate { get; set; }
 
     /// <summary>Whether the delegate was sent only one payload.</summary>
@@ -54,7 +54,7 @@ internal sealed class RegionTask
 
     public Instant SentAt { get; set; }
 
-    /// <summary>The number of frames that the delegate had sent when it was given the region.</summary>
+    /// <summary>The number of frames that the delegate had sent when it was given the subtree.</summary>
     public uint FramesBefore { get; set; }
 
     /// <summary>How often the deadline was put off, because the delegate is alive and only late.</summary>
@@ -65,16 +65,16 @@ internal sealed class RegionTask
     /// <summary>The offers made after the delegate was silent, or null.</summary>
     public OfferRound? Offers { get; set; }
 
-    /// <summary>Acknowledged broadcast: the number of peers reached in the region so far.</summary>
+    /// <summary>Acknowledged broadcast: the number of peers reached in the subtree so far.</summary>
     public uint Reached { get; set; }
 
-    public bool IsOpen => Phase != RegionPhase.Served;
+    public bool IsOpen => Phase != SubtreePhase.Served;
 
-    public bool Contains(in PeerId id) => Region.Contains(id);
+    public bool Contains(in PeerId id) => Subtree.Contains(id);
 }
 
-/// <summary>The state of a region.</summary>
-internal enum RegionPhase : byte
+/// <summary>The state of a subtree.</summary>
+internal enum SubtreePhase : byte
 {
     /// <summary>The payload was sent to the delegate and is not acknowledged yet.</summary>
     Sent = 0,
@@ -82,20 +82,20 @@ internal enum RegionPhase : byte
     /// <summary>Several contacts were offered the message, and one of them may take over.</summary>
     Offered,
 
-    /// <summary>A peer that has the message was asked to serve the region and has not acknowledged yet.</summary>
+    /// <summary>A peer that has the message was asked to serve the subtree and has not acknowledged yet.</summary>
     AskedToServe,
 
-    /// <summary>Acknowledged broadcast: the delegate has acknowledged but not yet reported that its region is served.</summary>
+    /// <summary>Acknowledged broadcast: the delegate has acknowledged but not yet reported that its subtree is served.</summary>
     Awaited,
 
     /// <summary>Nothing is left to do.</summary>
     Served,
 }
 
-/// <summary>The deadlines of regions. Outdated entries are dropped when they reach the front.</summary>
-internal sealed class RegionTimers
+/// <summary>The deadlines of subtrees. Outdated entries are dropped when they reach the front.</summary>
+internal sealed class SubtreeTimers
 {
-    private PriorityQueue<RegionTask, long>? _byDeadline;
+    private PriorityQueue<SubtreeTask, long>? _byDeadline;
 
     public Instant NextDeadline
     {
@@ -106,15 +106,15 @@ internal sealed class RegionTimers
         }
     }
 
-    /// <summary>Sets the deadline of a region. Earlier ones no longer count.</summary>
-    public void Set(RegionTask task, Instant deadline)
+    /// <summary>Sets the deadline of a subtree. Earlier ones no longer count.</summary>
+    public void Set(SubtreeTask task, Instant deadline)
     {
         task.Deadline = deadline;
-        (_byDeadline ??= new PriorityQueue<RegionTask, long>()).Enqueue(task, deadline.Micros);
+        (_byDeadline ??= new PriorityQueue<SubtreeTask, long>()).Enqueue(task, deadline.Micros);
     }
 
-    /// <summary>Removes and returns the next region whose deadline has passed.</summary>
-    public bool TryTake(Instant now, [NotNullWhen(true)] out RegionTask? task)
+    /// <summary>Removes and returns the next subtree whose deadline has passed.</summary>
+    public bool TryTake(Instant now, [NotNullWhen(true)] out SubtreeTask? task)
     {
         DropEnded();
         task = null;

@@ -6,15 +6,15 @@ namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
 /// Checks that delegates do what they have acknowledged. Some time after the acknowledgement, this peer offers the message to a
-/// random other contact of the region, which needs it only if the delegate has not served the region. Then that contact takes
+/// random other contact of the subtree, which needs it only if the delegate has not served the subtree. Then that contact takes
 /// over, and the delegate's score falls.
 /// </summary>
-internal sealed class RegionChecks
+internal sealed class SubtreeChecks
 {
-    /// <summary>The maximum number of checks under way. Further regions are not checked, and repair finds what they miss.</summary>
+    /// <summary>The maximum number of checks under way. Further subtrees are not checked, and repair finds what they miss.</summary>
     private const int MaxOpen = 256;
 
-    /// <summary>How long a peer checks every region after a delegate has failed it.</summary>
+    /// <summary>How long a peer checks every subtree after a delegate has failed it.</summary>
     private static readonly TimeSpan AlertFor = TimeSpan.FromMinutes(5);
 
     private readonly TreeSettings _settings;
@@ -24,10 +24,10 @@ internal sealed class RegionChecks
     private readonly PeerCounters _counters;
 
     // Allocated on first use: most peers forward to few others.
-    private List<RegionCheck>? _open;
+    private List<SubtreeCheck>? _open;
     private Instant _alertUntil;
 
-    public RegionChecks(TreeSettings settings, AnswerTimeouts timeouts, NeighbourScores scores, RandomSource random, PeerCounters counters)
+    public SubtreeChecks(TreeSettings settings, AnswerTimeouts timeouts, NeighbourScores scores, RandomSource random, PeerCounters counters)
     {
         _settings = settings;
         _timeouts = timeouts;
@@ -39,8 +39,8 @@ internal sealed class RegionChecks
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
-    /// <summary>Plans to check a region that its delegate has just acknowledged.</summary>
-    public void Plan(RegionTask task, Turn turn)
+    /// <summary>Plans to check a subtree that its delegate has just acknowledged.</summary>
+    public void Plan(SubtreeTask task, Turn turn)
     {
         if (_settings.PeersPerCheck == 0 || task is not { Delegate: { } served, IsAftercare: false, Message.Held.IsChunk: false } || _open?.Count == MaxOpen)
             return;
@@ -49,7 +49,7 @@ internal sealed class RegionChecks
             return;
 
         var wait = _settings.CheckAfter + (2 * _timeouts.Of(served, turn.Neighbours)) + (4 * _timeouts.Lateness);
-        var check = new RegionCheck(task, served, turn.Now + wait);
+        var check = new SubtreeCheck(task, served, turn.Now + wait);
         (_open ??= []).Add(check);
         NextDeadline = Instant.Min(NextDeadline, check.Deadline);
     }
@@ -66,8 +66,8 @@ internal sealed class RegionChecks
     }
 
     /// <summary>Takes the answer of a contact that needs the message.</summary>
-    /// <returns>The region, which has to be served again, or null if the answer belongs to no check.</returns>
-    public RegionTask? TryFail(Contact from, MessageId id, Instant now)
+    /// <returns>The subtree, which has to be served again, or null if the answer belongs to no check.</returns>
+    public SubtreeTask? TryFail(Contact from, MessageId id, Instant now)
     {
         if (Take(from, id) is not { } check)
             return null;
@@ -94,13 +94,13 @@ internal sealed class RegionChecks
         FindDeadline();
     }
 
-    /// <summary>Estimates the number of peers in a region. Checks in proportion to it cost the same in networks of any size.</summary>
-    private static double PeersIn(RegionTask task, PeerNeighbours neighbours) =>
+    /// <summary>Estimates the number of peers in a subtree. Checks in proportion to it cost the same in networks of any size.</summary>
+    private static double PeersIn(SubtreeTask task, PeerNeighbours neighbours) =>
         Math.ScaleB(neighbours.Table.K, task.Height - neighbours.Table.NearHeight);
 
-    private bool TryAsk(RegionCheck check, Turn turn)
+    private bool TryAsk(SubtreeCheck check, Turn turn)
     {
-        var entries = turn.Neighbours.Table.BucketOf(check.Task.Region.Point);
+        var entries = turn.Neighbours.Table.BucketOf(check.Task.Subtree.Point);
         var start = entries.IsEmpty ? 0 : _random.Next(entries.Length);
         for (var i = 0; i < entries.Length; i++)
         {
@@ -120,7 +120,7 @@ internal sealed class RegionChecks
         return false;
     }
 
-    private RegionCheck? Take(Contact from, MessageId id)
+    private SubtreeCheck? Take(Contact from, MessageId id)
     {
         var place = _open?.FindIndex(check => check.Asked?.Id == from.Id && check.Task.Message.Held.Id == id) ?? -1;
         if (place < 0)
@@ -139,10 +139,10 @@ internal sealed class RegionChecks
             NextDeadline = Instant.Min(NextDeadline, check.Deadline);
     }
 
-    /// <summary>The check of one region, which a contact has acknowledged.</summary>
-    private sealed class RegionCheck(RegionTask task, Contact served, Instant deadline)
+    /// <summary>The check of one subtree, which a contact has acknowledged.</summary>
+    private sealed class SubtreeCheck(SubtreeTask task, Contact served, Instant deadline)
     {
-        public RegionTask Task { get; } = task;
+        public SubtreeTask Task { get; } = task;
 
         public Contact Delegate { get; } = served;
 

@@ -5,19 +5,19 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Tests.Broadcast.Tree;
 
-/// <summary>A delegate that acknowledges a region and does not serve it.</summary>
-public sealed class RegionChecksTests
+/// <summary>A delegate that acknowledges a subtree and does not serve it.</summary>
+public sealed class SubtreeChecksTests
 {
-    private static readonly TreeSettings EveryRegion = new() { FanOut = 1, PeersPerCheck = 0.001 };
+    private static readonly TreeSettings EverySubtree = new() { FanOut = 1, PeersPerCheck = 0.001 };
 
-    // All live on the far side of the id space, so they are one region.
-    private static readonly Contact[] Region =
+    // All live on the far side of the id space, so they are one subtree.
+    private static readonly Contact[] Subtree =
         [.. Enumerable.Range(1, 200).Select(Ids.Peer).Where(contact => TreeTables.Self.DistanceTo(contact.Id).LeadingZeros == 0).Take(10)];
 
-    private readonly TreeRig _rig = new(Region, EveryRegion);
+    private readonly TreeRig _rig = new(Subtree, EverySubtree);
 
     [Fact]
-    public void Another_contact_of_the_region_should_be_asked_after_some_time()
+    public void Another_contact_of_the_subtree_should_be_asked_after_some_time()
     {
         var served = Acknowledged();
 
@@ -31,7 +31,7 @@ public sealed class RegionChecksTests
     }
 
     [Fact]
-    public void A_contact_that_needs_the_message_should_get_the_region()
+    public void A_contact_that_needs_the_message_should_get_the_subtree()
     {
         var served = Acknowledged();
         var (to, offer) = Check();
