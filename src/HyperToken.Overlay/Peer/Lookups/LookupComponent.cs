@@ -14,6 +14,8 @@ public sealed class LookupComponent
     /// <summary>Marks the request number of a repeated query. Its answer does not tell the round trip, because the query may have been late.</summary>
     private const ulong IsRepeated = 1UL << 32;
 
+    private const int PingsToSilentNeighbour = 2;
+
     private readonly PeerId _self;
     private readonly LookupRequested _request;
     private readonly KademliaSettings _settings;
@@ -118,6 +120,10 @@ public sealed class LookupComponent
 
         // A lookup in a hurry has not waited long enough to count a failure. The routing table pings the contact.
         output.Signal(_request.Pace is null ? new ContactFailed(contact, Refused: false) : new ContactSuspected(contact));
+
+        // Neighbours learn of each other from the lookup of the own id. If one lost frame kept two apart, trees would skip one of them.
+        for (var ping = 0; ping < PingsToSilentNeighbour && _request.Target == _self; ping++)
+            output.Send(contact, PingFrame.Untracked);
     }
 
     private NodeLookup Begin(int width) => new(_self, _request.Target, width, _request.Alpha, _settings, _request.Seeds) { Pace = _request.Pace };
