@@ -128,6 +128,7 @@ public sealed class HyperTokenExtension : IExtension
             : Contact.Sign(
                 keys, address ?? Contact.NoAddress, address is null ? ContactMode.Leaf : ContactMode.Server, AbilitiesOf(settings), PeerMemory.NextByClock);
 
+        contact = contact.In(settings.Peer.Region);
         settings = SettingsOf(contact, settings, options);
         var log = new LogHandle(this, contact, keys, settings, options.Cluster);
         var memory = new PeerMemory(contact, settings, new NodeParts(this, log))

@@ -44,6 +44,30 @@ public sealed class ReleasedPeerTests(ITestOutputHelper output) : IDisposable
         await AssertNoneRefusedOrHeardAgainAsync(first, second, released);
     }
 
+    [ReleasedFact]
+    public async Task Peers_in_regions_should_forward_to_their_own_and_reach_a_released_peer()
+    {
+        var released = Start(ReleasedPrograms.WithLogs, Listen);
+        string[] join = [.. Listen, "--join", await ReportedAsync(released, "address")];
+        string[] regions = ["east", "east", "west", "west"];
+        var peers = regions.Select(region => Start(Today, [.. join, .. Configure($"hypertoken.region = {region}")])).ToArray();
+        await Task.WhenAll(peers.Select(peer => peer.JoinedAsync()));
+        await GreetAsync();
+        await AllSayAsync(count: 50);
+
+        // Without regions, the origin of so small a network sends to everybody itself.
+        var before = await SentInTheWestAsync();
+        var lines = NewLines(100);
+        await peers[0].SayAsync(string.Join('\n', lines));
+        await HeardAsync(lines, _peers.Except([peers[0]]));
+        await Patience.UntilAsync(async () => await SentInTheWestAsync() - before >= 50, () => "the west has not forwarded");
+
+        await AssertNoneRefusedOrHeardAgainAsync([released, .. peers]);
+
+        async Task<long> SentInTheWestAsync() =>
+            await CounterAsync(peers[2], "payload_sent") + await CounterAsync(peers[3], "payload_sent");
+    }
+
     [ReleasedFact("nginx")]
     public async Task Peers_of_all_versions_should_be_one_network_behind_nginx_and_after_one_has_gone_back()
     {

@@ -166,6 +166,7 @@ public sealed record HyperTokenSettings
             Auto = ReadAuto(reader.Section("auto")),
             Records = ReadRecords(reader.Section("records")),
             Signatures = reader.Choice("signatures", Enum.GetValues<SignaturePolicy>()),
+            Region = RegionId.Of(reader.Text("region", maxLength: 64)),
             Claims = ReadClaims(reader.Section("claims")),
             MaintenanceInterval = maintenance.Duration("interval", TimeSpan.FromMilliseconds(100), TimeSpan.FromDays(1)),
             RejoinInterval = maintenance.Duration("rejoin-interval", TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1)),
@@ -215,7 +216,7 @@ public sealed record HyperTokenSettings
 
     private static KademliaSettings ReadKademlia(SettingsReader reader)
     {
-        var settings = KademliaSettings.Of(reader.IntOrDefault("k", 1, 255), reader.IntOrDefault("alpha", 1, 32));
+        var settings = KademliaSettings.Of(reader.IntIfSet("k", 1, 255), reader.IntIfSet("alpha", 1, 32));
         var queryTimeout = reader.Duration("query-timeout", TimeSpan.FromMilliseconds(1), TimeSpan.FromMinutes(1));
         return settings with
         {

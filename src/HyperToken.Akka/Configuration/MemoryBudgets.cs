@@ -37,6 +37,5 @@ internal sealed class MemoryBudgets(Config config, Config defaults, long availab
             $"{Repair} is {settings.Peer.Broadcast.Repair.MaxBytes >> 20} MiB. A container of 1 GiB has room for all defaults");
     }
 
-    /// <summary>Merged configurations share their values, so this also tells a user's value from an equal default.</summary>
-    private bool IsSet(string path) => config.HasPath(path) && !ReferenceEquals(config.GetValue(path), defaults.GetValue(path));
+    private bool IsSet(string path) => SettingsReader.IsSet(config, defaults, path);
 }

@@ -38,12 +38,23 @@ internal sealed class SettingsReader
     /// <summary>A number, or null for the word <c>default</c>.</summary>
     public int? IntOrDefault(string name, int min, int max) => IsDefault(name) ? null : Int(name, min, max);
 
+    /// <summary>The same, and null too if the number is that of <c>reference.conf</c> and not the user's.</summary>
+    public int? IntIfSet(string name, int min, int max) =>
+        IsSet(_config, HyperTokenSettings.DefaultConfig, PathOf(name)) ? IntOrDefault(name, min, max) : null;
+
+    /// <summary>Merged configurations share their values, so this also tells a user's value from an equal default.</summary>
+    public static bool IsSet(Config config, Config defaults, string path) =>
+        config.HasPath(path) && !ReferenceEquals(config.GetValue(path), defaults.GetValue(path));
+
     /// <summary>A duration, or what the word <c>default</c> stands for.</summary>
     public TimeSpan Duration(string name, TimeSpan min, TimeSpan max, TimeSpan byDefault) =>
         IsDefault(name) ? byDefault : Duration(name, min, max);
 
     /// <summary>A number, or what the word <c>default</c> stands for.</summary>
-    public double Number(string name, double min, double max, double byDefault) => IsDefault(name) ? byDefault : Number(name, min, max);
+    public double Number(string name, double min, double max, double byDefault) => NumberOrDefault(name, min, max) ?? byDefault;
+
+    /// <summary>Returns null for <c>default</c>.</summary>
+    public double? NumberOrDefault(string name, double min, double max) => IsDefault(name) ? null : Number(name, min, max);
 
     /// <summary>One of these words.</summary>
     public string Name(string name, params string[] allowed) =>

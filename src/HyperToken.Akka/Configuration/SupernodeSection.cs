@@ -46,7 +46,7 @@ internal static class SupernodeSection
             MeshFanOut = reader.Int("mesh-fan-out", 1, 255, from.MeshFanOut),
             MinSupernodes = reader.Int("min-supernodes", 1, 1_000_000, from.MinSupernodes),
             LeavesPerSupernode = reader.Int("leaves-per-supernode", 1, 1_000_000, from.LeavesPerSupernode),
-            Bandwidth = reader.Number("bandwidth", 0, 1e12, from.Bandwidth),
+            ConfiguredBandwidth = reader.NumberOrDefault("bandwidth", 0, 1e12),
             AnnouncementWait = reader.Duration("announcement-wait", TimeSpan.Zero, TimeSpan.FromMinutes(1), from.AnnouncementWait),
         });
     }

@@ -7,6 +7,7 @@ using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Handshake;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
 using HyperToken.Seeds;
@@ -47,6 +48,13 @@ internal sealed class PeerLinks(
                 break;
             case LinkUnwanted { Contact: var contact } when book.Find(contact.Id) is { } link:
                 Close(link, LinkCloseReason.Excess);
+                break;
+            case SendQueuesWanted:
+                // Within a process, a queue shows a busy receiver, not a slow line.
+                var queues = book.Report()
+                    .Where(report => report.Carrier is not null)
+                    .Select(report => new SendQueue(report.Contact.Id, report.Traffic.BytesOut, report.QueuedBytes));
+                output.Signal(new SendQueuesSampled([.. queues], now));
                 break;
         }
     }

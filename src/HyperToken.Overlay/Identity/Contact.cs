@@ -59,7 +59,7 @@ public sealed class Contact
         Sequence = sequence;
     }
 
-    private Contact(Contact said, ContactProof proof)
+    private Contact(Contact said, ContactProof? proof)
         : this(said.Id, said.Address, said.Mode, said.Plans, said.Sequence) => Proof = proof;
 
     /// <summary>The peer's id.</summary>
@@ -85,13 +85,22 @@ public sealed class Contact
 
     internal ContactProof? Proof { get; }
 
+    /// <summary>
+    /// The peer's region. It is not signed, because older peers pass records on without it. So it is only a hint unless the record came
+    /// over a link to the peer itself, as all records in a routing table did.
+    /// </summary>
+    internal RegionId Region { get; private init; }
+
     /// <summary>Separates these signatures from all others: nothing else that the key signs begins with these bytes.</summary>
     private static ReadOnlySpan<byte> Domain => "hypertoken contact v1\0"u8;
 
     /// <summary>Creates the next version of the record with another mode. Only the peer itself may call this.</summary>
     internal Contact In(ContactMode mode) => Proof?.Signer is { } keys
-        ? Sign(keys, Address, mode, Plans, Sequence + 1)
-        : new Contact(Id, Address, mode, Plans, Sequence + 1);
+        ? Sign(keys, Address, mode, Plans, Sequence + 1).In(Region)
+        : new Contact(Id, Address, mode, Plans, Sequence + 1) { Region = Region };
+
+    /// <summary>Returns the same version of the record with a region.</summary>
+    internal Contact In(RegionId region) => region == Region ? this : new Contact(this, Proof) { Region = region };
 
     /// <summary>Creates a contact as it was received, together with its signature, which has not been checked yet.</summary>
     internal static Contact FromWire(Contact said, ReadOnlyMemory<byte> publicKey, ReadOnlyMemory<byte> signature) =>

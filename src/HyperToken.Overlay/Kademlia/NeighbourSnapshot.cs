@@ -53,6 +53,9 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
     /// <summary>The lowest bucket that may have contacts, or 256 if the table is empty.</summary>
     public int LowestBucket => PeerId.Bits - _byDepth.Length;
 
+    /// <summary>The entries of all buckets, farthest bucket first.</summary>
+    internal IEnumerable<TableEntry> Entries => Enumerable.Range(0, _byDepth.Length).SelectMany(View);
+
     /// <summary>Creates an empty table.</summary>
     public static NeighbourSnapshot Empty(PeerId self, int k) => new(self, k, [], count: 0, source: null);
 
@@ -165,7 +168,7 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
     }
 
     /// <summary>Returns the bucket for an id.</summary>
-    internal ReadOnlySpan<TableEntry> BucketOf(in PeerId id) => View(Self.DistanceTo(id).LeadingZeros);
+    internal ReadOnlySpan<TableEntry> BucketOf(scoped in PeerId id) => View(Self.DistanceTo(id).LeadingZeros);
 
     private int FindNearHeight()
     {

@@ -58,7 +58,7 @@ public sealed partial class PeerComponent
         _settings = settings;
         _messages = new OwnMessages(self.Id, incarnation, settings.Broadcast);
         seen ??= new SeenCache(settings.Broadcast.SeenWindow, settings.Broadcast.SeenCapacity);
-        _neighbours = new PeerNeighbours(NeighbourSnapshot.Empty(self.Id, settings.Kademlia.K));
+        _neighbours = new PeerNeighbours(NeighbourSnapshot.Empty(self.Id, settings.Kademlia.K)) { Region = self.Region };
         _memory = memory ??= new MessageMemory(settings.Broadcast.Repair);
         memory.Counters = Counters;
         scratch ??= new PeerScratch();

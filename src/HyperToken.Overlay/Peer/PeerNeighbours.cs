@@ -19,6 +19,9 @@ public sealed class PeerNeighbours
     /// <summary>The latest role and attachments, or null in a network without roles.</summary>
     public RoleSnapshot? Role { get; internal set; }
 
+    /// <summary>The peer's own region.</summary>
+    internal RegionId Region { get; init; }
+
     /// <summary>Whether the peer is a leaf, which relies on supernodes.</summary>
     internal bool IsLeaf => Role is { IsLeaf: true };
 

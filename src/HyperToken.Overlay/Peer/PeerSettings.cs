@@ -74,6 +74,9 @@ public sealed record PeerSettings
     /// <summary>Whether this peer is a member of a <see cref="Overlay.Broadcast.Signatures.ClosedCluster"/>.</summary>
     internal bool IsInClosedCluster { get; init; }
 
+    /// <summary>The region that the host writes into the peer's contact record.</summary>
+    internal RegionId Region { get; init; }
+
     /// <summary>Lowers the large budgets that have no setting.</summary>
     internal MemoryShare Memory { get; init; }
 

@@ -38,6 +38,8 @@ public static class PeerWiring
         // reach it.
         RoleStarted or RoleFrameReceived or MeshEntered => PeerPart.Role,
         RolePublished or MeshWanted or NeighboursWanted or SupernodeAnswered => PeerPart.Peer,
+        SendQueuesWanted => PeerPart.Links,
+        SendQueuesSampled => PeerPart.Role,
 
         // The role estimates the size of the network and chooses a strategy. The peer applies it.
         StrategyWanted => PeerPart.Role,

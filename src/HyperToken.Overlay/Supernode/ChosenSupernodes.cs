@@ -8,6 +8,7 @@ namespace HyperToken.Overlay.Supernode;
 /// The supernodes of a leaf: a primary that sends it payloads, and standbys that announce message ids. Each gets regular
 /// heartbeats. A supernode that leaves three questions within one heartbeat interval unanswered is replaced, or later if
 /// answers are slow. The leaf attaches to a new primary before it demotes the old one, so it misses nothing.
+/// A leaf with a region wants its primary there, and a standby elsewhere, which outlives the supernodes of the region.
 /// </summary>
 internal sealed class ChosenSupernodes
 {
@@ -68,12 +69,15 @@ internal sealed class ChosenSupernodes
     public IEnumerable<SupernodeLoad> Loads =>
         _all.Where(attachment => attachment.IsAttached).Select(attachment => attachment.Load);
 
+    private IEnumerable<Attachment> StandbysWithRoom =>
+        _all.Where(attachment => attachment != _primary && attachment.Load.PrimaryLeaves < _settings.MaxLeaves);
+
     public bool Contains(in PeerId id) => Find(id) is not null;
 
     /// <summary>Registers with further supernodes until the leaf has enough.</summary>
     public void Fill(SupernodeDirectory directory, Turn turn)
     {
-        while (_all.Count < _settings.SupernodesPerLeaf && directory.Draw(_random, known => Find(known.Contact.Id) is null && HasRoom(known, turn.Now)) is { } known)
+        while (_all.Count < _settings.SupernodesPerLeaf && Draw(directory, turn) is { } known)
             AskNew(known, isPrimary: !HasPrimary && !_all.Exists(attachment => attachment.WantsPrimary), directory, turn);
 
         ChoosePrimary(directory, turn);
@@ -121,7 +125,7 @@ internal sealed class ChosenSupernodes
         else if (attachment.WantsPrimary || _primary == attachment)
             Refused(attachment, directory, turn);
 
-        return DropSurplus(turn.Output) || isNew || before != _primary;
+        return DropSurplus(turn) || isNew || before != _primary;
     }
 
     /// <summary>
@@ -159,9 +163,14 @@ internal sealed class ChosenSupernodes
         if (_primary is not { } primary || _all.Exists(attachment => !attachment.IsAttached || (attachment != primary && attachment.WantsPrimary)))
             return;
 
+        if (TryImproveRegions(primary, directory, turn))
+            return;
+
         // Move only with some probability. All leaves of the same two supernodes see the same difference, and would otherwise
         // overload the other one together.
-        var standby = _all.Where(attachment => attachment != primary && attachment.Load.PrimaryLeaves < _settings.MaxLeaves).MinBy(attachment => attachment.CostBeside(primary));
+        var standby = StandbysWithRoom
+            .Where(attachment => IsForeign(primary.Contact, turn) || !IsForeign(attachment.Contact, turn))
+            .MinBy(attachment => attachment.CostBeside(primary));
         var difference = primary.Load.PrimaryLeaves - (standby?.CostBeside(primary) ?? double.PositiveInfinity);
         if (standby is not null && difference > 1 && (standby.IsNewAndNearerThan(primary) || _random.Next(MoveOneIn * primary.Load.PrimaryLeaves) < difference))
             Ask(standby, isPrimary: true, turn);
@@ -169,12 +178,40 @@ internal sealed class ChosenSupernodes
             Exchange(directory, turn);
     }
 
+    /// <summary>Asks for a primary in the leaf's own region, or for a standby in another, if it lacks one and knows of one.</summary>
+    private bool TryImproveRegions(Attachment primary, SupernodeDirectory directory, Turn turn)
+    {
+        if (!turn.Neighbours.Region.IsSet)
+            return false;
+
+        var lacksLocal = IsForeign(primary.Contact, turn);
+        var lacksForeign = _settings.SupernodesPerLeaf > 1 && !_all.Exists(attachment => IsForeign(attachment.Contact, turn));
+        if (lacksLocal && StandbysWithRoom.FirstOrDefault(attachment => !IsForeign(attachment.Contact, turn)) is { } standby)
+            Ask(standby, isPrimary: true, turn);
+        else if ((lacksLocal || lacksForeign) && Draw(directory, turn, contact => IsForeign(contact, turn) == lacksForeign) is { } other)
+            AskNew(other, isPrimary: lacksLocal, directory, turn);
+        else
+            return false;
+
+        return true;
+    }
+
+    private static bool IsForeign(Contact supernode, Turn turn) => turn.Neighbours.Region.IsForeign(supernode);
+
+    private bool IsOnlyForeign(Attachment attachment, Turn turn) =>
+        _all.TrueForAll(other => IsForeign(other.Contact, turn) == (other == attachment));
+
+    /// <summary>Draws a further supernode that may have room.</summary>
+    private SupernodeDirectory.Known? Draw(SupernodeDirectory directory, Turn turn, Predicate<Contact>? isWanted = null) =>
+        directory.Draw(
+            _random, known => Find(known.Contact.Id) is null && HasRoom(known, turn.Now) && isWanted?.Invoke(known.Contact) != false);
+
     private void Exchange(SupernodeDirectory directory, Turn turn)
     {
-        if (Count < _settings.SupernodesPerLeaf || directory.Draw(_random, known => Find(known.Contact.Id) is null && HasRoom(known, turn.Now)) is not { } other)
+        if (Count < _settings.SupernodesPerLeaf || Draw(directory, turn) is not { } other)
             return;
 
-        var fullest = _all.Where(attachment => attachment != _primary).Max(attachment => attachment.Load.PrimaryLeaves + attachment.Load.StandbyLeaves);
+        var fullest = _all.Where(attachment => attachment != _primary).Max(attachment => attachment.Leaves);
         if (other.PrimaryLeaves + other.StandbyLeaves < fullest)
             AskNew(other, isPrimary: false, directory, turn);
     }
@@ -274,80 +311,26 @@ internal sealed class ChosenSupernodes
         if (HasPrimary || _all.Exists(attachment => attachment.WantsPrimary))
             return;
 
-        var standby = _all.Where(attachment => attachment.Load.PrimaryLeaves < _settings.MaxLeaves).MinBy(attachment => attachment.Load.PrimaryLeaves);
+        var standby = StandbysWithRoom.MinBy(attachment => (IsForeign(attachment.Contact, turn), attachment.Load.PrimaryLeaves));
         if (standby is not null)
             Ask(standby, isPrimary: true, turn);
-        else if (directory.Draw(_random, known => Find(known.Contact.Id) is null && HasRoom(known, turn.Now)) is { } known)
+        else if (Draw(directory, turn) is { } known)
             AskNew(known, isPrimary: true, directory, turn);
     }
 
-    private bool DropSurplus(IPeerOutput output)
+    private bool DropSurplus(Turn turn)
     {
         var any = false;
         while (Count > _settings.SupernodesPerLeaf)
         {
-            var surplus = _all.Where(attachment => attachment.IsAttached && attachment != _primary).MaxBy(attachment => attachment.Load.PrimaryLeaves + attachment.Load.StandbyLeaves)!;
+            var surplus = _all
+                .Where(attachment => attachment.IsAttached && attachment != _primary)
+                .MaxBy(attachment => (!IsOnlyForeign(attachment, turn), attachment.Leaves))!;
             Remove(surplus);
-            output.Send(surplus.Contact, DetachFrame.Instance);
+            turn.Send(surplus.Contact, DetachFrame.Instance);
             any = true;
         }
 
         return any;
-    }
-
-    private sealed class Attachment(SupernodeLoad load, bool wantsPrimary)
-    {
-        private const int AnswersOfNew = 4;
-
-        /// <summary>Is added to round trips, so that those of a local network differ little.</summary>
-        private static readonly TimeSpan Indifference = TimeSpan.FromMilliseconds(20);
-
-        private TimeSpan? _roundTrip;
-        private long _answers;
-
-        public SupernodeLoad Load { get; private set; } = load;
-
-        public Contact Contact => Load.Contact;
-
-        public int NetworkSize { get; private set; }
-
-        public bool WantsPrimary { get; set; } = wantsPrimary;
-
-        public bool IsAttached { get; private set; }
-
-        public int Unanswered { get; private set; }
-
-        public Instant DueAt { get; private set; } = Instant.Never;
-
-        /// <summary>The time of the first unanswered question, or null if all were answered.</summary>
-        public Instant? AskedAt { get; private set; }
-
-        public bool IsNewAndNearerThan(Attachment other) => _answers <= AnswersOfNew && DistanceBeside(other) < 0.8;
-
-        /// <summary>Returns the number of leaves, weighted by distance: at twice the round trip of the other, they count 1.4 times.</summary>
-        public double CostBeside(Attachment other) => Load.PrimaryLeaves * Math.Sqrt(DistanceBeside(other));
-
-        /// <summary>Takes the time of an answer. A short one counts at once, because a long one may have waited for a link or a busy machine.</summary>
-        public void Measure(Instant now)
-        {
-            _answers++;
-            if (Unanswered == 1 && now - AskedAt is { } time)
-                _roundTrip = _roundTrip is { } known && known < time ? known + ((time - known) / 8) : time;
-        }
-
-        public void Asked(bool isPrimary, Instant now, Instant dueAt)
-        {
-            WantsPrimary = isPrimary;
-            AskedAt ??= now;
-            Unanswered++;
-            DueAt = dueAt;
-        }
-
-        public void Answered(SupernodeLoad answer, int networkSize, Instant dueAt)
-        {
-            (Load, NetworkSize, IsAttached, Unanswered, DueAt, AskedAt) = (answer, networkSize, true, 0, dueAt, null);
-        }
-
-        private double DistanceBeside(Attachment other) => (_roundTrip + Indifference) / (other._roundTrip + Indifference) ?? 1;
     }
 }

@@ -88,14 +88,19 @@ internal sealed class LeafSet
     /// would gather all supernodes in one part of the id space, and distort estimates that rely on their density.
     /// </summary>
     /// <param name="isUrgent">Whether to ignore the minimum requirements.</param>
+    /// <param name="region">This supernode's region.</param>
     /// <param name="random">The peer's source of randomness.</param>
-    public Leaf? Best(bool isUrgent, RandomSource random)
+    public Leaf? Best(bool isUrgent, RegionId region, RandomSource random)
     {
+        // With regions, standby leaves count too, or a region with many supernodes would get ever more. A primary leaf of another region
+        // goes first: its region has no supernode with room.
+        var candidates = All.Where(leaf => (leaf.IsPrimary || region.IsSet) && leaf.Contact.IsDialable && (isUrgent || leaf.IsEligible));
+        var away = candidates.Where(leaf => leaf is { IsPrimary: true, Contact.Region.IsSet: true } && region.IsForeign(leaf.Contact));
         Leaf? best = null;
         var equals = 0;
-        foreach (var leaf in _leaves.Values)
+        foreach (var leaf in away.Any() ? away : candidates)
         {
-            if (!leaf.IsPrimary || !leaf.Contact.IsDialable || !(isUrgent || leaf.IsEligible) || leaf.Score < best?.Score)
+            if (leaf.Score < best?.Score)
                 continue;
 
             equals = leaf.Score == best?.Score ? equals + 1 : 1;

@@ -22,6 +22,7 @@ public sealed partial class SupernodeComponent
     private readonly LeafDuties _leaf;
     private readonly SupernodeDuties _supernode;
     private readonly ReliabilityMeter _reliability = new();
+    private BandwidthMeter? _bandwidth;
     private Instant _startedAt;
     private Instant _nextHeartbeat = Instant.Never;
     private Instant _nextEvaluation = Instant.Never;
@@ -41,7 +42,7 @@ public sealed partial class SupernodeComponent
         _auto = settings.Auto;
         _random = random;
         _own = new OwnRole(self.Mode == ContactMode.Leaf ? self : self.In(ContactMode.Leaf));
-        _neighbours = new PeerNeighbours(NeighbourSnapshot.Empty(self.Id, settings.Kademlia.K));
+        _neighbours = new PeerNeighbours(NeighbourSnapshot.Empty(self.Id, settings.Kademlia.K)) { Region = self.Region };
         _leaf = new LeafDuties(_settings, _own, _neighbours, _directory, random);
         _supernode = new SupernodeDuties(_settings, _own, _neighbours, _directory, random);
     }
@@ -97,6 +98,9 @@ public sealed partial class SupernodeComponent
                 break;
             case SendFailed failed:
                 Lost(failed.Contact, turn);
+                break;
+            case SendQueuesSampled sample:
+                (_bandwidth ??= new BandwidthMeter()).Add(sample);
                 break;
             case RoleStarted started:
                 Start(started, turn);
@@ -154,7 +158,10 @@ public sealed partial class SupernodeComponent
     /// <summary>Computes the peer's own score from its measurements.</summary>
     private void Measure(Instant now)
     {
-        var stats = new NodeStats(now - _startedAt, _settings.Bandwidth, _reliability.FailureRate(now), _neighbours.Linked.Count);
+        var capacity = _bandwidth?.CapacityAt(now) ?? double.PositiveInfinity;
+        var bandwidth = Math.Min(capacity, _settings.Bandwidth);
+        _own.HasSlowLine = capacity < _settings.Minima.MinBandwidth;
+        var stats = new NodeStats(now - _startedAt, bandwidth, _reliability.FailureRate(now), _neighbours.Linked.Count);
         _own.Score = (float)SupernodeScore.Of(stats, _settings.Minima);
         _own.IsEligible = Self.IsDialable && Score >= _settings.MinScore && SupernodeScore.MeetsMinima(stats, _settings.Minima);
         _leaf.Supernodes.Self = (Score, _own.IsEligible);

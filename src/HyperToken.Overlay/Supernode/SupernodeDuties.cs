@@ -108,6 +108,8 @@ internal sealed class SupernodeDuties(
     {
         own.HasNews |= Leaves.Expire(turn.Now);
         Gossip(turn.Output);
+        if (settings is { ConfiguredBandwidth: null, IsPermanent: false })
+            turn.Signal(SendQueuesWanted.Instance);
 
         // Two supernodes that join at the same time may not hear of each other. If they are close neighbours, only one can pass
         // messages on to the other, and every message would have to wait for repair. So look up close neighbours once more.
@@ -119,7 +121,7 @@ internal sealed class SupernodeDuties(
     }
 
     /// <summary>Invites a leaf to become a supernode if there are too few.</summary>
-    /// <returns>Whether there are too many, so that this one should step down.</returns>
+    /// <returns>Whether this one should step down.</returns>
     public bool Evaluate(Turn turn)
     {
         var census = Census();
@@ -127,7 +129,12 @@ internal sealed class SupernodeDuties(
         if (IsToInvite(census, shortage))
             Invite(isUrgent: shortage > census.Supernodes || census.Leaves > NearlyFull * settings.MaxLeaves, turn.Output);
 
-        return !settings.IsPermanent && _stepDown.IsToStepDown(census, -shortage, own.Score, turn.Now, random) && directory.Count > 0;
+        if (settings.IsPermanent)
+            return false;
+
+        var isSurplus = _stepDown.IsToStepDown(census, -shortage, own.Score, turn.Now, random);
+        var isTooSlow = _stepDown.IsTooSlow(own, directory.Fresh.Select(known => known.Score), turn.Now);
+        return (isSurplus || isTooSlow) && directory.Count > 0;
     }
 
     /// <summary>Becomes a leaf, and refers the own leaves to other supernodes.</summary>
@@ -176,7 +183,7 @@ internal sealed class SupernodeDuties(
 
     private void Invite(bool isUrgent, IPeerOutput output)
     {
-        if (Leaves.Best(isUrgent, random) is { } best)
+        if (Leaves.Best(isUrgent, neighbours.Region, random) is { } best)
             output.Send(best.Contact, new InviteFrame(isUrgent));
     }
 

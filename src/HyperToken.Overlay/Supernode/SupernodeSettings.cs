@@ -54,8 +54,18 @@ public sealed record SupernodeSettings
     /// <summary>The number of peers per supernode in a large network, at least 1; see <see cref="SupernodeTarget"/>.</summary>
     public int LeavesPerSupernode { get; init; } = 70;
 
-    /// <summary>The bytes per second that this peer offers to send for others, at least 0.</summary>
-    public double Bandwidth { get; init; } = 1_000_000;
+    /// <summary>
+    /// The bytes per second that this peer offers to send for others, at least 0. Unless it is set, it is 1,000,000, and the peer's score
+    /// counts less for an hour after its links were saturated at a lower rate.
+    /// </summary>
+    public double Bandwidth
+    {
+        get => ConfiguredBandwidth ?? 1_000_000;
+        init => ConfiguredBandwidth = value;
+    }
+
+    /// <summary>Null unless <see cref="Bandwidth"/> was set.</summary>
+    internal double? ConfiguredBandwidth { get; init; }
 
     /// <summary>
     /// The time that a leaf waits for its primary to send an announced message before it asks a standby: at least 0, 200 ms by

@@ -17,6 +17,7 @@ internal static class ContactCodec
         + ProtobufWriter.LengthOfField((ulong)contact.Mode)
         + ProtobufWriter.LengthOfField((ulong)contact.Plans)
         + ProtobufWriter.LengthOfField(contact.Sequence)
+        + ProtobufWriter.LengthOfField(contact.Region.Hash)
         + (contact.Proof is { } proof ? ProtobufWriter.LengthOfContent(proof.PublicKey.Length) + ProtobufWriter.LengthOfContent(proof.Signature.Length) : 0);
 
     /// <summary>Writes a contact's record.</summary>
@@ -34,11 +35,13 @@ internal static class ContactCodec
         writer.WriteField(ContactRecord.ModeFieldNumber, (ulong)contact.Mode);
         writer.WriteField(ContactRecord.PlansFieldNumber, (ulong)contact.Plans);
         writer.WriteField(ContactRecord.SequenceFieldNumber, contact.Sequence);
-        if (contact.Proof is not { } proof)
-            return;
+        if (contact.Proof is { } proof)
+        {
+            writer.WriteField(ContactRecord.PublicKeyFieldNumber, proof.PublicKey.Span);
+            writer.WriteField(ContactRecord.SignatureFieldNumber, proof.Signature.Span);
+        }
 
-        writer.WriteField(ContactRecord.PublicKeyFieldNumber, proof.PublicKey.Span);
-        writer.WriteField(ContactRecord.SignatureFieldNumber, proof.Signature.Span);
+        writer.WriteField(ContactRecord.RegionFieldNumber, contact.Region.Hash);
     }
 
     /// <summary>Reads an encoded record. Returns null if it is malformed.</summary>
@@ -73,6 +76,7 @@ internal static class ContactCodec
         if (!record.PublicKey.IsEmpty || !record.Signature.IsEmpty)
             contact = Contact.FromWire(contact, record.PublicKey.Memory, record.Signature.Memory);
 
+        contact = contact.In(new RegionId(record.Region));
         return true;
     }
 

@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using Google.Protobuf;
 using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
-using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Wire.Messages;
 using Envelope = HyperToken.Overlay.Broadcast.Envelope;
 
@@ -12,7 +11,7 @@ namespace HyperToken.Overlay.Wire;
 /// Encodes and decodes frames. Byte 0 is the version, byte 1 the <see cref="FrameKind"/>. Numbers are big-endian.
 /// <list type="table">
 /// <item><term>Ping, Pong</term><description>request 8: 10 bytes</description></item>
-/// <item><term>Broadcast</term><description>plan 1, time to live 1, hops 1, flags 1, height 2, message id 16: 24 bytes, then the envelope</description></item>
+/// <item><term>Broadcast</term><description>the header of <see cref="HopHeaderCodec"/>, then the envelope</description></item>
 /// <item><term>Route</term><description>time to live 1, zero 1, message id 16, target 32: 52 bytes, then the envelope</description></item>
 /// <item><term>RouteResult</term><description>outcome 1, zero 1, message id 16: 20 bytes</description></item>
 /// <item><term>Goodbye</term><description>2 bytes</description></item>
@@ -45,12 +44,8 @@ public static class FrameCodec
 
     internal const int PrefixBytes = FrameLayout.PrefixBytes;
     internal const int PingBytes = PrefixBytes + 8;
-    internal const int BroadcastHeaderBytes = PrefixBytes + 6 + MessageId.Size;
     internal const int RouteHeaderBytes = PrefixBytes + 2 + MessageId.Size + PeerId.Size;
     internal const int RouteResultBytes = PrefixBytes + 2 + MessageId.Size;
-
-    /// <summary>The flag of a hop header that asks for the number of peers reached. The remaining bits hold the age.</summary>
-    private const byte WantsReachFlag = 1;
 
     /// <summary>Encodes a frame. An envelope is referenced, not copied.</summary>
     public static EncodedFrame Encode(Frame frame)
@@ -59,7 +54,7 @@ public static class FrameCodec
         switch (frame)
         {
             case BroadcastFrame broadcast:
-                return new EncodedFrame(EncodeHopHeader(broadcast.Header), broadcast.Envelope.Bytes, broadcast.Envelope);
+                return new EncodedFrame(HopHeaderCodec.Encode(broadcast.Header), broadcast.Envelope.Bytes, broadcast.Envelope);
             case RouteFrame route:
                 return new EncodedFrame(EncodeRouteHeader(route), route.Envelope.Bytes);
             case PingFrame ping:
@@ -137,7 +132,7 @@ public static class FrameCodec
         ArgumentNullException.ThrowIfNull(frame);
         return frame switch
         {
-            BroadcastFrame broadcast => BroadcastHeaderBytes + broadcast.Envelope.Bytes.Length,
+            BroadcastFrame broadcast => HopHeaderCodec.LengthOf(broadcast.Header) + broadcast.Envelope.Bytes.Length,
             RouteFrame route => RouteHeaderBytes + route.Envelope.Bytes.Length,
             PingFrame or PongFrame => PingBytes,
             RouteResultFrame => RouteResultBytes,
@@ -250,35 +245,20 @@ public static class FrameCodec
         }
     }
 
-    /// <summary>Encodes the only part of a broadcast frame that changes from hop to hop.</summary>
-    internal static byte[] EncodeHopHeader(in HopHeader header)
-    {
-        var bytes = FrameLayout.Prefixed(FrameKind.Broadcast, BroadcastHeaderBytes);
-        bytes[2] = (byte)header.Plan;
-        bytes[3] = header.TimeToLive;
-        bytes[4] = header.Hops;
-        bytes[5] = (byte)((Math.Min(header.Age, HopHeader.MaxAge) << 1) | (header.WantsReach ? WantsReachFlag : 0));
-        FrameLayout.WriteHeight(bytes.AsSpan(6), header.Height);
-        header.Id.Write(bytes.AsSpan(8));
-        return bytes;
-    }
-
     private static FrameError DecodeBroadcast(in EncodedFrame encoded, out Frame? frame)
     {
         frame = null;
-        var head = encoded.Head.Span;
-        if (head.Length < BroadcastHeaderBytes || encoded.Length == BroadcastHeaderBytes)
+        var error = HopHeaderCodec.Decode(encoded.Head.Span, out var header);
+        if (error != FrameError.None)
+            return error;
+
+        var headerBytes = HopHeaderCodec.LengthOf(header);
+        if (encoded.Length == headerBytes)
             return FrameError.Truncated;
-        // Accept plans of later versions here: the router counts the ones it cannot forward.
-        if (head[2] == 0
-            || head[4] == 0
-            || !FrameLayout.TryReadHeight(head[6..], out var height)
-            || IsSplit(encoded, BroadcastHeaderBytes))
+        if (IsSplit(encoded, headerBytes))
             return FrameError.Malformed;
 
-        var header = new HopHeader(
-            MessageId.Read(head[8..]), (BroadcastPlan)head[2], head[3], head[4], height, (head[5] & WantsReachFlag) != 0, (byte)(head[5] >> 1));
-        frame = new BroadcastFrame(header, EnvelopeOf(encoded, BroadcastHeaderBytes));
+        frame = new BroadcastFrame(header, EnvelopeOf(encoded, headerBytes));
         return FrameError.None;
     }
 

@@ -142,6 +142,9 @@ public readonly record struct HopHeader(
     /// <summary>The highest age that a header can hold, in seconds. Older messages carry this value.</summary>
     public const byte MaxAge = 127;
 
+    /// <summary>Tree plan: the receiver serves only these peers, or all if it is null. Only peers with a region are sent one.</summary>
+    internal RegionScope? Scope { get; init; }
+
     /// <summary>Returns the header for the next hop.</summary>
     internal HopHeader Next() =>
         this with { TimeToLive = (byte)Math.Max(0, TimeToLive - 1), Hops = (byte)Math.Min(byte.MaxValue, Hops + 1) };

@@ -60,6 +60,11 @@ internal static class ResultWriter
             PeakMemoryBytes = Process.GetCurrentProcess().PeakWorkingSet64,
             LargeLatencyMs = reach?.LargeLatencies,
             LookupLatencyMs = world.Lookups?.Latencies(),
+            CrossRegion = options.Regions is null || reach is not { Should: > 0 } ? null : new CrossRegionFigures(
+                (double)traffic.CrossingBytesOf(FrameUse.Payload) / reach.Should,
+                (double)traffic.CrossingBytesOf(FrameUse.Control) / reach.Should,
+                (double)traffic.CrossingBytesOf(FrameUse.Digest) / reach.Should),
+            SlowSupernodesRate = options.SlowLines is not null && Topologies.HasRoles(options.Topology) ? RoleCount.SlowShare(world) : null,
             TraceHash = TraceOf(world.Peers).ToString("x16"),
             IsPartial = isPartial,
         };

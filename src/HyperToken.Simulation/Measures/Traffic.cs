@@ -9,6 +9,7 @@ internal sealed class Traffic
     private static readonly int Kinds = (int)Enum.GetValues<FrameKind>().Max() + 1;
     private readonly long[] _frames = new long[Kinds];
     private readonly long[] _bytes = new long[Kinds];
+    private readonly long[] _crossingBytes = new long[Kinds];
 
     public long PayloadFramesSent => _frames[(int)FrameKind.Broadcast];
 
@@ -41,15 +42,21 @@ internal sealed class Traffic
     /// <summary>Returns the number of frames of one kind that were sent.</summary>
     public long SentOf(FrameKind kind) => _frames[(int)kind];
 
+    /// <summary>Returns the bytes of the frames with one purpose that went from one region to another.</summary>
+    public long CrossingBytesOf(FrameUse use) => Sum(_crossingBytes, use);
+
     /// <summary>Counts a frame, whether or not it arrives. Only broadcast and digest frames count.</summary>
-    public void Sent(Frame frame)
+    public void Sent(Frame frame, bool crossesRegions = false)
     {
         var kind = frame.Kind;
         if (FrameUses.Of(kind) == FrameUse.Other)
             return;
 
         _frames[(int)kind]++;
-        _bytes[(int)kind] += FrameCodec.LengthOf(frame);
+        var length = FrameCodec.LengthOf(frame);
+        _bytes[(int)kind] += length;
+        if (crossesRegions)
+            _crossingBytes[(int)kind] += length;
         if (frame is not BroadcastFrame broadcast)
             return;
 
@@ -83,6 +90,7 @@ internal sealed class Traffic
         {
             _frames[kind] += other._frames[kind];
             _bytes[kind] += other._bytes[kind];
+            _crossingBytes[kind] += other._crossingBytes[kind];
         }
 
         PayloadsSent += other.PayloadsSent;

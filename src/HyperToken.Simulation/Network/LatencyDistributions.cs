@@ -53,18 +53,19 @@ internal sealed class LogNormalDistribution : ILatencyDistribution
 /// </summary>
 internal sealed class RegionDistribution : ILatencyDistribution
 {
-    private readonly ulong _seed;
     private readonly int[,] _micros;
-    private readonly bool _isOfHosts;
+    private readonly RegionMap? _regions;
 
-    public RegionDistribution(RegionLatency options, ulong seed)
-        : this(MicrosOf(options), seed, isOfHosts: false)
+    public RegionDistribution(RegionLatency options, RegionMap regions)
+        : this(MicrosOf(options), regions)
     {
     }
 
-    public RegionDistribution(int[,] micros, ulong seed, bool isOfHosts)
+    /// <param name="micros">The matrix.</param>
+    /// <param name="regions">The peers' rows, or null if each has its own.</param>
+    public RegionDistribution(int[,] micros, RegionMap? regions)
     {
-        (_seed, _micros, _isOfHosts) = (seed ^ Draw.Salt("region"), micros, isOfHosts);
+        (_micros, _regions) = (micros, regions);
         MinMicros = Math.Max(1_000, Shortest(micros) * 9L / 10);
     }
 
@@ -72,10 +73,10 @@ internal sealed class RegionDistribution : ILatencyDistribution
 
     public long Micros(int sender, int receiver, ulong bits)
     {
-        if (_isOfHosts)
+        if (_regions is null)
             return _micros[sender, receiver];
 
-        long middle = _micros[RegionOf(sender), RegionOf(receiver)];
+        long middle = _micros[_regions.Of(sender), _regions.Of(receiver)];
         return Math.Max(1_000, (middle * 9 / 10) + Draw.Below(bits, (middle / 5) + 1));
     }
 
@@ -100,6 +101,4 @@ internal sealed class RegionDistribution : ILatencyDistribution
 
         return micros;
     }
-
-    private int RegionOf(int peer) => (int)Draw.Below(Draw.Bits(_seed, (ulong)peer, 0), _micros.GetLength(0));
 }

@@ -17,6 +17,8 @@ internal sealed class LinkModel
     private readonly long _bandwidthRange;
     private readonly ulong _slowBelow;
     private readonly long _slowPercent;
+    private readonly SlowLineOptions? _slowLines;
+    private readonly ulong _slowLineBelow;
     private readonly bool _isPerLink;
     private readonly ILatencyDistribution _latency;
     private readonly Partition? _partition;
@@ -36,18 +38,25 @@ internal sealed class LinkModel
         _slowPercent = (long)((options.SlowPeers?.Factor ?? 1) * 100);
         _isPerLink = options.LatencyScope == LatencyScope.Link;
         _partition = options.Partition is null ? null : new Partition(options.Partition, options.Seed);
+        _slowLines = options.SlowLines;
+        _slowLineBelow = Draw.Threshold(options.SlowLines?.Share ?? 0);
+        Regions = options.Regions is { } count ? new RegionMap(count, options.Seed) : null;
         _latency = options.Latency switch
         {
             UniformLatency uniform => new UniformDistribution(uniform),
             LogNormalLatency logNormal => new LogNormalDistribution(logNormal),
-            RegionLatency regions => new RegionDistribution(regions, options.Seed),
-            MeasuredLatency { Micros: var micros } => new RegionDistribution(micros, options.Seed, isOfHosts: micros.GetLength(0) >= options.Peers),
+            RegionLatency regions => new RegionDistribution(regions, Regions ?? new RegionMap(regions.Regions.Count, options.Seed)),
+            MeasuredLatency { Micros: var micros } => new RegionDistribution(
+                micros, Regions ?? (micros.GetLength(0) < options.Peers ? new RegionMap(micros.GetLength(0), options.Seed) : null)),
             _ => throw new ArgumentException($"The latency {options.Latency} is not supported.", nameof(options)),
         };
     }
 
     /// <summary>The shortest time that a frame can travel, in microseconds.</summary>
     public long MinMicros => Math.Max(ShortestMicros, _isPerLink ? Jittered(_latency.MinMicros, 0) : _latency.MinMicros);
+
+    /// <summary>The peers' regions, or null without <see cref="SimulationOptions.Regions"/>.</summary>
+    public RegionMap? Regions { get; }
 
     /// <summary>The partition, or null if there is none.</summary>
     public Partition? Partition => _partition;
@@ -84,7 +93,13 @@ internal sealed class LinkModel
 
     /// <summary>Returns the bytes per second that a peer can send, and receive, or null if there is no limit.</summary>
     public long? BandwidthOf(int peer) =>
-        _bandwidthRange == 0 ? _bandwidth : _bandwidth + Draw.Below(Draw.Bits(_bandwidthSeed, (ulong)peer, 0), _bandwidthRange + 1);
+        HasSlowLine(peer) ? _slowLines!.Bandwidth
+        : _bandwidthRange == 0 ? _bandwidth
+        : _bandwidth + Draw.Below(Draw.Bits(_bandwidthSeed, (ulong)peer, 0), _bandwidthRange + 1);
+
+    public bool HasSlowLine(int peer) => _slowLineBelow != 0 && Draw.Bits(_bandwidthSeed, (ulong)peer, 1) < _slowLineBelow;
+
+    public bool CrossesRegions(int sender, int receiver) => Regions is { } regions && regions.Of(sender) != regions.Of(receiver);
 
     /// <summary>Returns a typical round trip.</summary>
     public TimeSpan RoundTrip(int one, int other) =>

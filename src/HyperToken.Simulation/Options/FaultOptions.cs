@@ -27,6 +27,11 @@ public sealed record PartitionOptions(double Share, TimeSpan Start, TimeSpan Len
 /// <param name="Factor">The factor for the travel time, 1 to 1,000.</param>
 public sealed record SlowPeerOptions(double Share, double Factor);
 
+/// <summary>Random peers that can send and receive less than the others.</summary>
+/// <param name="Share">The share of these peers, 0 to 1.</param>
+/// <param name="Bandwidth">The bytes per second that each can send, and as many that it can receive, at least 1.</param>
+public sealed record SlowLineOptions(double Share, long Bandwidth);
+
 /// <summary>Hostile peers. They are no bootstrap peers, publish nothing, and are left out of the figures about deliveries.</summary>
 /// <param name="Share">The share of hostile peers, 0 to 0.9.</param>
 /// <param name="Conduct">What they do, at least one.</param>

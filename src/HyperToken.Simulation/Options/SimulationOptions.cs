@@ -118,6 +118,21 @@ public sealed record SimulationOptions
     /// <summary>Peers with slow links, or null.</summary>
     public SlowPeerOptions? SlowPeers { get; init; }
 
+    /// <summary>Peers with less bandwidth than the others, or null.</summary>
+    public SlowLineOptions? SlowLines { get; init; }
+
+    /// <summary>
+    /// The number of regions over which the peers are spread at random, 2 to 64, or null. With a matrix of latencies they are its first
+    /// places. Each peer is told its region.
+    /// </summary>
+    public int? Regions { get; init; }
+
+    /// <summary>Whether the peers are not told their <see cref="Regions"/>, which shows what telling them gains.</summary>
+    public bool IgnoreRegions { get; init; }
+
+    /// <summary>Whether all peers of the first of the <see cref="Regions"/> crash without notice, and no others.</summary>
+    public bool CrashRegion { get; init; }
+
     /// <summary>Hostile peers, or null.</summary>
     public HostileOptions? Hostile { get; init; }
 
@@ -198,7 +213,7 @@ public sealed record SimulationOptions
     internal int LongestSize => Math.Max(Size, Large?.Size ?? 0);
 
     /// <summary>The share of peers that crash, out of those that may.</summary>
-    internal double EffectiveCrash => Math.Max(Crash, CrashSupernodes);
+    internal double EffectiveCrash => CrashRegion ? 1.0 / (Regions ?? 1) : Math.Max(Crash, CrashSupernodes);
 
     /// <summary>The actual number of contacts that an epidemic broadcast is forwarded to.</summary>
     public int EffectiveFanOut => FanOut ?? K;

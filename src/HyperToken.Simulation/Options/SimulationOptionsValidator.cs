@@ -1,4 +1,5 @@
 using HyperToken.Overlay.Strategy;
+using HyperToken.Simulation.Options.Files;
 using HyperToken.Simulation.Options.Settings;
 using HyperToken.Simulation.Options.Settings.Forms;
 
@@ -21,6 +22,7 @@ public static class SimulationOptionsValidator
         CheckPlan(options);
         CheckSize(options);
         CheckBandwidth(options);
+        CheckRegions(options);
         CheckFaults(options);
         CheckDuration(options);
         CheckClaims(options);
@@ -111,6 +113,19 @@ public static class SimulationOptionsValidator
     {
         if (options.MaxBandwidth is { } most && !(options.Bandwidth <= most))
             throw new SimulationOptionsException("maxBandwidth", $"is '{most}', but there is no bandwidth up to that", "at least the bandwidth, which must be set");
+    }
+
+    private static void CheckRegions(SimulationOptions options)
+    {
+        var places = (options.Latency as RegionLatency)?.Regions.Count ?? (options.Latency as MeasuredLatency)?.Micros.GetLength(0);
+        if (options.Regions > places)
+            throw new SimulationOptionsException("regions", $"is '{options.Regions}', but latency has fewer places", $"at most {places}");
+
+        if (options is { CrashRegion: true, Regions: null })
+            throw new SimulationOptionsException("crashRegion", "needs regions, and none are set", "regions of 2 or more with it");
+
+        if (options is { CrashRegion: true } and ({ Crash: > 0 } or { CrashSupernodes: > 0 }))
+            throw new SimulationOptionsException("crashRegion", "cannot be combined with crash or crashSupernodes", "one of the three");
     }
 
     private static void CheckDuration(SimulationOptions options)

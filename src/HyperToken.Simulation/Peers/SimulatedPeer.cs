@@ -27,6 +27,7 @@ internal sealed partial class SimulatedPeer : IPeerOutput
     private uint _sent;
     private PublishGate<int>? _gate;
     private AccessLine _line;
+    private SendQueues? _queues;
     private long _processingUntil;
     private uint _starts;
     private readonly HostileFilter? _hostile;
@@ -159,7 +160,7 @@ internal sealed partial class SimulatedPeer : IPeerOutput
         var now = _worker.Now;
         var departure = now;
         if (_world.Deliveries is not null)
-            _worker.Traffic.Sent(frame);
+            _worker.Traffic.Sent(frame, _world.Links.CrossesRegions(Index, receiver));
         if (frame is BroadcastFrame broadcast)
         {
             PayloadsSent += broadcast.Envelope.Count;
@@ -179,6 +180,7 @@ internal sealed partial class SimulatedPeer : IPeerOutput
         if (_world.Links.BandwidthOf(Index) is { } bandwidth)
             departure = _line.Depart(departure, frame, bandwidth);
 
+        _queues?.Add(to.Id, FrameCodec.LengthOf(frame), departure);
         var sequence = ++_sent;
         if (!_world.Links.TryTravel(Index, receiver, sequence, departure, out var micros))
         {
@@ -202,8 +204,11 @@ internal sealed partial class SimulatedPeer : IPeerOutput
             case LinkUnwanted unwanted:
                 CloseUnwanted(unwanted.Contact);
                 break;
+            case SendQueuesWanted when _world.Links.BandwidthOf(Index) is not null:
+                _peer!.Handle((_queues ??= new SendQueues()).Sample(_worker.Now), _worker.Now);
+                break;
             case SelfChanged:
-                RoleChangedAt = _worker.Now;
+                (RoleChangedAt, _queues) = (_worker.Now, null);
                 break;
             case LookupCompleted completed:
                 OpenTasks--;
@@ -279,6 +284,7 @@ internal sealed partial class SimulatedPeer : IPeerOutput
 
                 _peer = null;
                 _gate = null;
+                _queues = null;
                 OpenTasks = 0;
                 break;
             case PeerCommand.EndLinks end:

@@ -102,7 +102,7 @@ internal sealed record DesignEstimate(int Peers, Topology Topology, string Conne
     public static bool Covers(SimulationOptions options) =>
         options.Latency == LatencyOptions.Default
         && options is { Loss: <= 0.01, Bandwidth: null, DialCost: false, K: 20, EffectiveFanOut: 20, TimeToLive: >= 10 }
-        && options is { EffectiveCrash: 0, Holes: 0, Partition: null, Churn: null, ChurnTrace: null, SlowPeers: null };
+        && options is { EffectiveCrash: 0, Holes: 0, Partition: null, Churn: null, ChurnTrace: null, SlowPeers: null, SlowLines: null };
 }
 
 /// <summary>The possible reasons why a measured figure differs from the expected one.</summary>

@@ -27,7 +27,9 @@ public static class ResultsCsv
             new("build", result => EnumText.Write(result.Build)),
             new("peers", result => Number(result.Peers)),
             new("seed", result => $"{result.Seed}"),
-            .. ResultFigures.All.Select(figure => new Column(figure.Name, result => Number(figure.Of(result)))),
+            .. ResultFigures.All
+                .Where(figure => !figure.IsOptional || results.Any(result => figure.Of(result) is not null))
+                .Select(figure => new Column(figure.Name, result => Number(figure.Of(result)))),
             new("traceHash", result => result.TraceHash),
             new("partial", result => result.IsPartial ? "true" : "false"),
         ];

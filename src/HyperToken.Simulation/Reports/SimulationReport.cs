@@ -27,6 +27,7 @@ public static class SimulationReport
             LookupTable.Format(results),
             ClaimTable.Format(results),
             RoleTable.Format(results),
+            PlacementTable.Format(results),
             ExpectationTable.Format(comparable) is { } table ? $"Beside the original design's estimate:\n\n{table}" : null,
             RunTable.Format(results),
         ];

@@ -77,6 +77,10 @@ public static class ResultFigures
         new("lookupLatencyMsP90", result => result.LookupLatencyMs?.P90),
         new("lookupLatencyMsP99", result => result.LookupLatencyMs?.P99),
         new("lookupLatencyMsMax", result => result.LookupLatencyMs?.Max),
+        new("crossRegionPayloadBytes", result => result.CrossRegion?.PayloadBytes) { IsOptional = true },
+        new("crossRegionControlBytes", result => result.CrossRegion?.ControlBytes) { IsOptional = true },
+        new("crossRegionDigestBytes", result => result.CrossRegion?.DigestBytes) { IsOptional = true },
+        new("slowSupernodesRate", result => result.SlowSupernodesRate) { IsOptional = true },
     ];
 
     /// <summary>Returns the figure with this name, or null.</summary>
@@ -89,4 +93,8 @@ public static class ResultFigures
 /// <summary>A named figure of a result, for tables and limits.</summary>
 /// <param name="Name">The name in the JSON output. For nested fields, both names are joined, as in <c>latencyMsP99</c>.</param>
 /// <param name="Of">Returns the figure's value, or null if the result does not have it.</param>
-public sealed record ResultFigure(string Name, Func<SimulationResult, double?> Of);
+public sealed record ResultFigure(string Name, Func<SimulationResult, double?> Of)
+{
+    /// <summary>Whether CSV has the column only if a run has the figure, so that released commands keep their columns.</summary>
+    internal bool IsOptional { get; init; }
+}

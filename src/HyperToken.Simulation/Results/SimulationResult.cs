@@ -141,6 +141,14 @@ public sealed record SimulationResult
     /// <summary>The time that lookups took, in milliseconds of virtual time. Null without any.</summary>
     public Latencies? LookupLatencyMs { get; init; }
 
+    /// <summary>The traffic between regions. Null without <see cref="SimulationOptions.Regions"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public CrossRegionFigures? CrossRegion { get; init; }
+
+    /// <summary>The share of the supernodes that have <see cref="SimulationOptions.SlowLines"/> at the end. Null without either.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public double? SlowSupernodesRate { get; init; }
+
     /// <summary>A fingerprint of every event at every peer, in 16 hexadecimal digits. Identical runs have identical fingerprints.</summary>
     public required string TraceHash { get; init; }
 
@@ -204,6 +212,12 @@ public sealed record LookupFigures(int Count, double QueriesAvg, double RoundsAv
 /// </param>
 public sealed record ClaimFigures(
     int Made, int Lost, double FoundRate, double KeepersAvg, int ContactsMax, Latencies? FindMs, double? ToldRate, Latencies? ToldMs);
+
+/// <summary>The bytes that went from one region to another, per peer and broadcast.</summary>
+/// <param name="PayloadBytes">Those of payload frames.</param>
+/// <param name="ControlBytes">Those of acknowledgements, offers and requests.</param>
+/// <param name="DigestBytes">Those of repair digests.</param>
+public sealed record CrossRegionFigures(double PayloadBytes, double ControlBytes, double DigestBytes);
 
 /// <summary>A point of a latency distribution.</summary>
 /// <param name="Milliseconds">The latency in milliseconds of virtual time.</param>

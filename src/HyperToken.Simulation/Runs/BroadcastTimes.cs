@@ -18,7 +18,7 @@ internal sealed class BroadcastTimes(SimulationOptions options)
         {
             var broadcast = Of(options.Broadcasts - 1);
             var crash = options is { EffectiveCrash: > 0, CrashBefore: false } ? options.CrashWindow.To : TimeSpan.Zero;
-            if (options is { CrashSupernodes: > 0, CrashBefore: false })
+            if (!options.CrashBefore && (options.CrashSupernodes > 0 || options.CrashRegion))
                 crash += TimeToReattach;
             return broadcast > crash ? broadcast : crash;
         }

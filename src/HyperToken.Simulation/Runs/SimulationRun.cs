@@ -281,10 +281,13 @@ internal sealed class SimulationRun
         }
     }
 
-    /// <summary>Selects the peers that crash, either among the supernodes or among all peers.</summary>
-    private int[] Victims() => _options.CrashSupernodes > 0
-        ? Victims(_world.Alive.Where(peer => peer.Local!.Role!.Role == PeerRole.Supernode), _options.CrashSupernodes)
-        : Victims(_world.Alive, _options.Crash);
+    /// <summary>Selects the peers that crash.</summary>
+    private int[] Victims() => _options switch
+    {
+        { CrashRegion: true } => [.. _world.Alive.Select(peer => peer.Index).Where(index => _world.Links.Regions!.Of(index) == 0)],
+        { CrashSupernodes: > 0 and var share } => Victims(_world.Alive.Where(peer => peer.Local!.Role!.Role == PeerRole.Supernode), share),
+        _ => Victims(_world.Alive, _options.Crash),
+    };
 
     private int[] Victims(IEnumerable<SimulatedPeer> among, double share)
     {

@@ -31,14 +31,15 @@ internal sealed class SimulationWorld
         for (var i = 0; i < Contacts.Length; i++)
         {
             var id = PeerId.Derive(options.Seed, (ulong)i);
-            Contacts[i] = Hostile?.Introduce(i, id) ?? new Contact(id);
+            var region = Links.Regions is { } regions && !options.IgnoreRegions ? RegionId.Of($"{regions.Of(i)}") : default;
+            Contacts[i] = (Hostile?.Introduce(i, id) ?? new Contact(id)).In(region);
         }
 
         if (options.HostileKeepers > 0)
             HostileKeepers = new HostileKeepers(options, Contacts);
 
         LeafContacts = Topologies.HasRoles(options.Topology)
-            ? [.. Contacts.Select(contact => new Contact(contact.Id, contact.Address, ContactMode.Leaf, contact.Plans, contact.Sequence))]
+            ? [.. Contacts.Select(peer => new Contact(peer.Id, peer.Address, ContactMode.Leaf, peer.Plans, peer.Sequence).In(peer.Region))]
             : Contacts;
         _opened = new LinkOpened?[options.Peers];
         _goneSince = new Instant[options.Peers];

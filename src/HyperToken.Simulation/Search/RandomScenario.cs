@@ -78,6 +78,7 @@ internal static class RandomScenario
             Settle = Between(0, 2),
             Lookups = lookups,
             Stale = lookups > 0 && Chance(50) ? Between(5, 50) / 100.0 : 0,
+            Regions = !isMesh && Chance(35) ? Between(2, latency is RegionLatency ? 5 : 12) : null,
         };
 
         // The crash window applies only to crashes after the first broadcast. Options with a window but no such crashes would be
@@ -105,6 +106,7 @@ internal static class RandomScenario
             parts.Add($"large {LargeBroadcastsText.Write(large)}");
         Add(scenario.Claims > 0, Text($"{scenario.Claims} claims, {scenario.SecondClaims} contradicted"));
         Add(scenario.Build == NetworkBuild.Warm, "warm");
+        Add(scenario.Regions is not null, Text($"{scenario.Regions} regions"));
         Add(scenario.Holes > 0, Text($"holes {scenario.Holes}"));
         Add(scenario.K != 20, Text($"k {scenario.K}"));
         Add(scenario.Loss > 0, Text($"loss {scenario.Loss}"));

@@ -1,10 +1,9 @@
 using System.Text.RegularExpressions;
 using Akka.Configuration;
 using HyperToken.Configuration;
-using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Log;
-using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
+using HyperToken.Overlay.Supernode;
 
 namespace HyperToken.Tests.Configuration;
 
@@ -27,8 +26,8 @@ public sealed class ReferenceCommentsTests
 
             var named = string.Join('\n', group.Keys.Zip(values, (key, value) => $"{key} = {value}"));
             Assert.Equal(
-                Create($"hypertoken.supernode.preset = {preset}").Peer.Supernode,
-                Create($"hypertoken.supernode {{ preset = {preset}\n{named}\n}}").Peer.Supernode);
+                ValuesOf($"hypertoken.supernode.preset = {preset}"),
+                ValuesOf($"hypertoken.supernode {{ preset = {preset}\n{named}\n}}"));
         });
     }
 
@@ -36,20 +35,23 @@ public sealed class ReferenceCommentsTests
     public void The_comments_of_all_other_defaults_should_name_the_values_of_the_code()
     {
         var settings = Create("");
-        var (kademlia, publish) = (settings.Peer.Kademlia, settings.Publish);
-        var worst = new LookupConditions(kademlia);
-        worst.Completed(new LookupResult(default, [], Queries: 400, Rounds: 0, Failures: 400, Exhausted: true));
+        var publish = settings.Publish;
         var expected = new Dictionary<string, string>
         {
             ["max-unacknowledged"] = $"By default {publish.MaxUnacknowledged}, and {publish.ForCluster(1, 1).MaxUnacknowledged} in",
-            ["k"] = $"By default {kademlia.K}, .* up to {kademlia.K + worst.SparesFor(kademlia.K)} ",
-            ["alpha"] = $"By default {kademlia.Alpha}, and up to {worst.Alpha} ",
             ["plan"] = $"(?i)for kademlia it is {StrategyPlans.DefaultPlan(RoutingStrategy.Kademlia)}",
             ["max-unconfirmed"] = $@"up to {settings.Log.SubscriberWindow} unconfirmed .* a group up to {DeliveryWindow.MaxOpen}\.",
         };
 
         Assert.Equal(expected.Keys.Order(), ByPreset[false].SelectMany(group => group.Keys).Order());
         Assert.All(ByPreset[false], group => Assert.Matches(expected[group.Keys[0]], group.Comment));
+    }
+
+    /// <summary>Leaves out whether the bandwidth was set, which decides only whether it is measured.</summary>
+    private static SupernodeSettings ValuesOf(string hocon)
+    {
+        var settings = Create(hocon).Peer.Supernode;
+        return settings with { Bandwidth = settings.Bandwidth };
     }
 
     private static HyperTokenSettings Create(string hocon) => HyperTokenSettings.Create(ConfigurationFactory.ParseString(hocon));

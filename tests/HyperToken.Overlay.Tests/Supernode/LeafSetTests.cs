@@ -70,14 +70,14 @@ public sealed class LeafSetTests
     [Fact]
     public void The_best_primary_leaf_should_be_the_one_to_become_a_supernode_and_of_equals_any()
     {
-        Assert.Null(_leaves.Best(isUrgent: true, new RandomSource(1)));
+        Assert.Null(_leaves.Best(isUrgent: true, region: default, new RandomSource(1)));
         Register(0, isPrimary: true, score: 0.9f, isEligible: false);
         Register(1, isPrimary: true, score: 0.8f);
         Register(2, isPrimary: true, score: 0.8f);
         Register(3, isPrimary: false, score: 1);
         var random = new RandomSource(1);
-        Assert.Equal(Ids.Peer(0).Id, _leaves.Best(isUrgent: true, random)!.Contact.Id);
-        var chosen = Enumerable.Range(0, 100).Select(_ => _leaves.Best(isUrgent: false, random)!.Contact.Id).ToHashSet();
+        Assert.Equal(Ids.Peer(0).Id, _leaves.Best(isUrgent: true, region: default, random)!.Contact.Id);
+        var chosen = Enumerable.Range(0, 100).Select(_ => _leaves.Best(isUrgent: false, region: default, random)!.Contact.Id).ToHashSet();
         Assert.Equal([Ids.Peer(1).Id, Ids.Peer(2).Id], chosen.ToHashSet());
     }
 
@@ -86,7 +86,7 @@ public sealed class LeafSetTests
     {
         var undialable = new Contact(Ids.Of(0), Contact.NoAddress, ContactMode.Leaf);
         _leaves.Register(undialable, new RegisterFrame(IsPrimary: true, 1, IsEligible: true), At(0));
-        Assert.Null(_leaves.Best(isUrgent: true, new RandomSource(1)));
+        Assert.Null(_leaves.Best(isUrgent: true, region: default, new RandomSource(1)));
     }
 
     private (RegisterOutcome Outcome, bool IsNew) Register(int peer, bool isPrimary, float score = 0.5f, bool isEligible = true, double seconds = 0) =>

@@ -28,6 +28,12 @@ internal sealed partial class VirtualNetwork
     /// <summary>Called for each frame that a peer sends.</summary>
     public Action<Contact, Frame>? Sent { get; set; }
 
+    /// <summary>The region of the node with an index.</summary>
+    public Func<int, RegionId> RegionOf { get; init; } = static _ => default;
+
+    /// <summary>The number of broadcast frames that were sent from one region to another.</summary>
+    public int CrossingPayloads { get; set; }
+
     /// <summary>Creates a network with the latency of a whole overlay, in which messages often overtake each other.</summary>
     public static VirtualNetwork ForRelays(ulong seed = 1, RelaySettings? settings = null) => new(seed: seed)
     {

@@ -26,7 +26,7 @@ internal sealed class VirtualNode : IPeerOutput
     {
         _network = network;
         _settings = settings;
-        _first = new Contact(id ?? PeerId.Derive(network.Seed, (ulong)index), plans: abilities);
+        _first = new Contact(id ?? PeerId.Derive(network.Seed, (ulong)index), plans: abilities).In(network.RegionOf(index));
         _seed = network.Seed ^ ((ulong)index << 32);
         _memory = new MessageMemory(network.Settings.Broadcast.Repair);
         Peer = Start();
@@ -92,6 +92,8 @@ internal sealed class VirtualNode : IPeerOutput
     public void Send(Contact to, Frame frame)
     {
         _network.Sent?.Invoke(to, frame);
+        if (frame is BroadcastFrame && to.Region != _first.Region)
+            _network.CrossingPayloads++;
         if (frame is FindNodeFrame or FindClaimsFrame or KeepClaimFrame)
             Asked?.Add(to.Id);
 

@@ -226,7 +226,7 @@ public sealed class FrameCodecTests
 
         ReadOnlyMemory<byte> joined = Join(encoded);
         Decode(joined, out decoded);
-        Assert.True(joined[FrameCodec.BroadcastHeaderBytes..].Equals(((BroadcastFrame)decoded!).Envelope.Bytes));
+        Assert.True(joined[HopHeaderCodec.FixedBytes..].Equals(((BroadcastFrame)decoded!).Envelope.Bytes));
     }
 
     private static Envelope EnvelopeOf(Frame frame) =>

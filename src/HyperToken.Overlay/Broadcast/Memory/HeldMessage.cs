@@ -78,6 +78,9 @@ public sealed class HeldMessage
     /// <summary>Tree plan: this peer has served or is serving its buckets below this height.</summary>
     internal ushort Served { get; set; }
 
+    /// <summary>Tree plan: the peers that <see cref="Served"/> applies to, or null for all.</summary>
+    internal RegionScope? Scope { get; set; }
+
     /// <summary>Tree plan: the state of forwarding, or null if nothing is left to do.</summary>
     internal object? Work { get; set; }
 

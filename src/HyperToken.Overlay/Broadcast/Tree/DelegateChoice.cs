@@ -19,8 +19,11 @@ internal static class DelegateChoice
     /// <summary>A contact with one recent fault counts as about a hundred times as far away, so it is chosen only if all others have more.</summary>
     private const double FaultWeight = 12;
 
+    /// <summary>A contact in another region counts as this many times as far away: round trips alone do not tell zones apart.</summary>
+    private const double ForeignFactor = 16;
+
     /// <summary>Returns the delegate, or null if no candidate is trusted.</summary>
-    /// <param name="candidates">The contacts in the subtree, fewer than 256.</param>
+    /// <param name="candidates">The contacts in the subtree.</param>
     /// <param name="settings">The number of contacts to compare, and the cost of opening a link.</param>
     /// <param name="turn">The peer's links and the current time.</param>
     /// <param name="random">The peer's source of randomness.</param>
@@ -47,6 +50,8 @@ internal static class DelegateChoice
             var micros = candidate.Micros * LoadFactor(candidate.Load);
             if (settings.DialRoundTrips > 0 && !turn.Neighbours.HasLink(candidate.Contact.Id))
                 micros *= 1 + settings.DialRoundTrips;
+            if (turn.Neighbours.Region.IsForeign(candidate.Contact))
+                micros *= ForeignFactor;
             if (scores.Count > 0)
                 micros *= Math.Pow(scores.Of(candidate.Contact.Id, turn.Now), -FaultWeight);
             if (micros > bestMicros)

@@ -55,7 +55,8 @@ internal sealed class Substitutes
         var point = task.Subtree.Point;
         foreach (var other in task.Message.Subtrees)
         {
-            if (other is { Phase: SubtreePhase.Served or SubtreePhase.Awaited, Delegate: { } child }
+            if (other is { Phase: SubtreePhase.Served or SubtreePhase.Awaited, Delegate: { } child, NeedsCourier: false }
+                && other.Scope == task.Scope
                 && (nearest is null || point.CompareDistance(child.Id, nearest.Id) < 0))
                 nearest = child;
         }
@@ -64,5 +65,5 @@ internal sealed class Substitutes
     }
 
     private bool IsEligible(SubtreeTask task, in TableEntry entry) =>
-        entry.Contact.Plans.HasFlag(task.Message.Held.Needs) && _timeouts.TrustIn(entry) != Trust.Dead && task.Contains(entry.Contact.Id);
+        entry.Contact.Plans.HasFlag(task.Message.Held.Needs) && _timeouts.TrustIn(entry) != Trust.Dead && task.Admits(entry.Contact);
 }

@@ -106,7 +106,7 @@ internal sealed class SubtreeChecks
         {
             ref readonly var entry = ref entries[(start + i) % entries.Length];
             var contact = entry.Contact;
-            if (!check.Task.Contains(contact.Id) || contact.Id == check.Delegate.Id
+            if (!check.Task.Covers(contact) || contact.Id == check.Delegate.Id
                 || _timeouts.TrustIn(entry) != Trust.Trusted || _scores.IsDistrusted(contact.Id, turn.Now))
                 continue;
 

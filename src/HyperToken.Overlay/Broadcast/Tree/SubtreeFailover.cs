@@ -216,7 +216,10 @@ internal sealed class SubtreeFailover
         if (held.IsChunk)
             _timeouts.ExpectAtBest(to, turn.Neighbours.Table);
 
-        turn.Send(to, new BroadcastFrame(task.Message.Header with { Height = task.Height, Age = held.AgeForHeader(turn.Now) }, held.Envelope));
+        // A peer without a region may be too old to read a scope.
+        var scope = to.Region.IsSet ? task.Scope : null;
+        var header = task.Message.Header with { Height = task.Height, Age = held.AgeForHeader(turn.Now), Scope = scope };
+        turn.Send(to, new BroadcastFrame(header, held.Envelope));
     }
 
     private void BeginRound(SubtreeTask task, Turn turn)
@@ -239,7 +242,7 @@ internal sealed class SubtreeFailover
     /// <returns>Whether any contact was left to ask.</returns>
     private bool AskOthers(SubtreeTask task, int count, int maxTries, Turn turn)
     {
-        var entries = ContactsIn(task.Subtree, turn.Neighbours.Table);
+        var entries = ContactsIn(task, turn.Neighbours.Table);
         var asked = 0;
         while (asked < count && _substitutes.Inside(task, entries, maxTries) is { } contact)
         {
@@ -252,14 +255,14 @@ internal sealed class SubtreeFailover
 
     /// <summary>
     /// The contacts in a subtree, which are in one bucket. A chunk that another peer is to spread to everybody has the whole network as its
-    /// subtree. Any contact will do for it, and the highest bucket has the most.
+    /// subtree. Any contact will do for it, and the highest bucket has the most. The few contacts of another region may be in any bucket.
     /// </summary>
-    private static ReadOnlySpan<TableEntry> ContactsIn(in Subtree subtree, NeighbourSnapshot table)
+    private static ReadOnlySpan<TableEntry> ContactsIn(SubtreeTask task, NeighbourSnapshot table) => task switch
     {
-        var highest = table.Bucket(PeerId.Bits - 1);
-        var point = subtree.Point;
-        return subtree.Length == 0 && !highest.IsEmpty ? highest : table.Bucket(table.Self.DistanceTo(point).BucketIndex);
-    }
+        { Height: PeerId.Bits, Scope: not null } => table.Entries.ToArray(),
+        { Height: PeerId.Bits } when table.Bucket(PeerId.Bits - 1) is { IsEmpty: false } highest => highest,
+        _ => table.BucketOf(task.Subtree.Point),
+    };
 
     /// <summary>Records an answer. Returns false if it does not belong to the current round.</summary>
     private bool Answered(SubtreeTask task, Contact from, OfferRound.Answer answer, Turn turn)

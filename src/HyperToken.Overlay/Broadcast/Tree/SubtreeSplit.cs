@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Strategy;
+using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Broadcast.Tree;
 
@@ -31,19 +32,20 @@ internal sealed class SubtreeSplit
     /// <param name="below">The end of the buckets to serve, exclusive, 0 to 256.</param>
     /// <param name="settings">The minimum number of trusted contacts per half.</param>
     /// <param name="fanOut">The number of subtrees to aim for.</param>
-    /// <param name="needs">The abilities that the contacts need.</param>
-    /// <param name="origin">The origin of a chunk, which has it. Null for other messages, which come back only by chance.</param>
+    /// <param name="receivers">The peers to reach.</param>
     public void Divide(
-        NeighbourSnapshot table, AnswerTimeouts timeouts, int from, int below, TreeSettings settings, int fanOut, PlanSet needs = PlanSet.Tree, PeerId? origin = null)
+        NeighbourSnapshot table, AnswerTimeouts timeouts, int from, int below, TreeSettings settings, int fanOut, in Receivers receivers)
     {
         _candidates.Clear();
         _parts.Clear();
         var known = 0;
         for (var bucket = table.LowestBucket; bucket < below; bucket++)
-            known += Add(table, bucket, timeouts, known, isServed: bucket < from, needs, origin);
+            known += Add(table, bucket, timeouts, known, isServed: bucket < from, receivers);
 
+        // A bucket has few contacts of one region. Without smaller halves, a region's tree would be deeper than that of all peers.
+        var minPerHalf = receivers.Scope is null ? settings.MinPerHalf : (settings.MinPerHalf + 1) / 2;
         while (_parts.Count < fanOut && HighestDivisible() is >= 0 and var highest)
-            Halve(highest, settings.MinPerHalf);
+            Halve(highest, minPerHalf);
     }
 
     /// <summary>
@@ -73,21 +75,36 @@ internal sealed class SubtreeSplit
 
     /// <summary>Adds a bucket as a subtree. <paramref name="nearer"/> is the number of live contacts in lower buckets.</summary>
     /// <returns>The number of live contacts in the bucket.</returns>
-    private int Add(NeighbourSnapshot table, int bucket, AnswerTimeouts timeouts, int nearer, bool isServed, PlanSet needs, PeerId? origin)
+    private int Add(NeighbourSnapshot table, int bucket, AnswerTimeouts timeouts, int nearer, bool isServed, in Receivers receivers)
     {
         var start = _candidates.Count;
         var live = 0;
         foreach (ref readonly var entry in table.Bucket(bucket))
         {
             live += timeouts.TrustIn(entry) == Trust.Dead ? 0 : 1;
-            if (!isServed && (entry.Contact.Plans & needs) == needs && entry.Contact.Id != origin)
+            if (!isServed && receivers.Accept(entry.Contact) && receivers.Scope.Includes(entry.Contact.Region))
                 _candidates.Add(timeouts.Assess(table.Self, entry));
         }
 
-        if (_candidates.Count > start)
-            _parts.Add(new Part(start, _candidates.Count - start, PeerId.Bits - bucket, IsComplete: nearer + live <= table.K && !table.IsPartial, IsFinal: false));
+        var isComplete = nearer + live <= table.K && !table.IsPartial;
+        var needsCourier = receivers.Scope is not null && !isServed && !isComplete && _candidates.Count == start;
+        if (needsCourier)
+            AddCouriers(table, bucket, timeouts, receivers);
+
+        var count = _candidates.Count - start;
+        if (count > 0)
+            _parts.Add(new Part(start, count, PeerId.Bits - bucket, isComplete, IsFinal: needsCourier) { NeedsCourier = needsCourier });
 
         return live;
+    }
+
+    private void AddCouriers(NeighbourSnapshot table, int bucket, AnswerTimeouts timeouts, in Receivers receivers)
+    {
+        foreach (ref readonly var entry in table.Bucket(bucket))
+        {
+            if (receivers.Accept(entry.Contact) && entry.Contact.Region.IsSet)
+                _candidates.Add(timeouts.Assess(table.Self, entry));
+        }
     }
 
     private int HighestDivisible()
@@ -162,7 +179,24 @@ internal sealed class SubtreeSplit
     /// <param name="Length">The number of leading bits that all ids of the subtree share.</param>
     /// <param name="IsComplete">Whether the candidates are most likely all peers of the subtree.</param>
     /// <param name="IsFinal">Whether the subtree cannot be halved further.</param>
-    internal readonly record struct Part(int Start, int Count, int Length, bool IsComplete, bool IsFinal);
+    internal readonly record struct Part(int Start, int Count, int Length, bool IsComplete, bool IsFinal)
+    {
+        /// <summary>
+        /// Whether the subtree may have peers of the scope although the table has none of them. The delegate then is a courier: a peer of
+        /// another region, which knows the subtree better.
+        /// </summary>
+        public bool NeedsCourier { get; init; }
+    }
+}
+
+/// <summary>The peers that a tree has to reach.</summary>
+/// <param name="Needs">The abilities that they need.</param>
+/// <param name="Scope">Their regions, or null for all.</param>
+/// <param name="Origin">The origin of a chunk, which has it. Null for other messages, which come back only by chance.</param>
+internal readonly record struct Receivers(PlanSet Needs, RegionScope? Scope = null, PeerId? Origin = null)
+{
+    /// <summary>Whether a contact may be sent the message, whatever its region.</summary>
+    public bool Accept(Contact contact) => (contact.Plans & Needs) == Needs && contact.Id != Origin;
 }
 
 /// <summary>A subtree of the id space: all ids that share a number of leading bits with a point.</summary>

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Broadcast.Tree;
 
@@ -31,6 +32,12 @@ internal sealed class SubtreeTask
 
     /// <summary>Whether the subtree is finished as soon as any contact in it has the message, whatever part it serves.</summary>
     public bool IsAftercare { get; init; }
+
+    /// <summary>The peers of the subtree that are to be reached, or null for all.</summary>
+    public RegionScope? Scope { get; init; }
+
+    /// <inheritdoc cref="SubtreeSplit.Part.NeedsCourier"/>
+    public bool NeedsCourier { get; init; }
 
     public SubtreePhase Phase { get; set; }
 
@@ -70,7 +77,14 @@ internal sealed class SubtreeTask
 
     public bool IsOpen => Phase != SubtreePhase.Served;
 
-    public bool Contains(in PeerId id) => Subtree.Contains(id);
+    /// <summary>Whether a contact is among the peers that are to be reached.</summary>
+    public bool Covers(Contact contact) => Subtree.Contains(contact.Id) && Scope.Includes(contact.Region);
+
+    /// <summary>Whether a contact could be the delegate.</summary>
+    public bool Admits(Contact contact) => NeedsCourier ? Subtree.Contains(contact.Id) : Covers(contact);
+
+    /// <summary>Whether a contact is the delegate and lies in the subtree. It may have restarted in another region since.</summary>
+    public bool WasSentTo(Contact contact) => Delegate?.Id == contact.Id && Subtree.Contains(contact.Id);
 }
 
 /// <summary>The state of a subtree.</summary>

@@ -31,7 +31,7 @@ internal sealed partial class TreeBroadcasts
     public void OnAck(Contact from, AckFrame ack, Turn turn)
     {
         _timeouts.Loaded(from, ack.Load);
-        if (MessageOf(ack.Id)?.OpenSubtreeOf(from.Id, ack.Height, isServe: ack.Reached == 0) is not { } task)
+        if (MessageOf(ack.Id)?.OpenSubtreeOf(from, ack.Height, isServe: ack.Reached == 0) is not { } task)
         {
             _counters.LateAnswers++;
             return;
@@ -97,11 +97,9 @@ internal sealed partial class TreeBroadcasts
         if (_checks.TryFail(from, want.Id, turn.Now) is { } lost)
         {
             // In a flood the message may have left the memory since.
-            if (_memory.Find(want.Id) is null)
-                return;
+            if (_memory.Find(want.Id) is not null)
+                _delegator.ServeAgain(lost, from, turn);
 
-            var again = new SubtreeTask(MessageFor(lost.Message.Held, lost.Message.Header), from, lost.Subtree.Length, lost.IsComplete);
-            _failover.Begin(again, from, turn);
             return;
         }
 
@@ -129,17 +127,18 @@ internal sealed partial class TreeBroadcasts
 
         var subtree = new Subtree(serve.Point, serve.Length);
         var header = (held.Work as TreeMessage)?.Header ?? new HopHeader(serve.Id, BroadcastPlan.Tree, MaxHops / 2, held.Hops).Next();
+        header = header with { Scope = held.Scope };
         Acknowledge(from, serve.Id, subtree.Height, reached: 0, turn);
         if (subtree.Contains(turn.Neighbours.Table.Self))
-            ServeDifference(held, header, subtree.Height, turn);
-        else
-            ServeElsewhere(held, header, subtree, turn);
+            _delegator.ServeDifference(held, header, subtree.Height, turn);
+        else if (_delegator.ServeElsewhere(held, header, subtree, turn) is { } task)
+            ReportIfClosed(task, turn);
     }
 
     /// <summary>Acknowledged broadcast: processes a delegate's report that its subtree is served.</summary>
     public void OnDone(Contact from, DoneFrame done, Turn turn)
     {
-        if (MessageOf(done.Id)?.OpenSubtreeOf(from.Id, done.Height, isServe: false) is not { } task)
+        if (MessageOf(done.Id)?.OpenSubtreeOf(from, done.Height, isServe: false) is not { } task)
         {
             _counters.LateAnswers++;
             return;
@@ -154,9 +153,9 @@ internal sealed partial class TreeBroadcasts
     {
         var task = frame switch
         {
-            BroadcastFrame payload => MessageOf(payload.Header.Id)?.OpenSubtreeOf(contact.Id, payload.Header.Height, isServe: false),
-            OfferFrame offer => MessageOf(offer.Id)?.OpenSubtreeOf(contact.Id, offer.Height, isServe: false),
-            ServeFrame serve => MessageOf(serve.Id)?.OpenSubtreeOf(contact.Id, PeerId.Bits - serve.Length, isServe: true),
+            BroadcastFrame payload => MessageOf(payload.Header.Id)?.OpenSubtreeOf(contact, payload.Header.Height, isServe: false),
+            OfferFrame offer => MessageOf(offer.Id)?.OpenSubtreeOf(contact, offer.Height, isServe: false),
+            ServeFrame serve => MessageOf(serve.Id)?.OpenSubtreeOf(contact, PeerId.Bits - serve.Length, isServe: true),
             _ => null,
         };
         if (task is null)

@@ -16,12 +16,9 @@ internal sealed partial class TreeBroadcasts
 {
     private const byte MaxHops = 64;
 
-    private readonly TreeSettings _settings;
-    private readonly int _meshFanOut;
     private readonly MessageMemory _memory;
-    private readonly RandomSource _random;
     private readonly PeerCounters _counters;
-    private readonly SubtreeSplit _split;
+    private readonly Delegator _delegator;
     private readonly AnswerTimeouts _timeouts;
     private readonly SubtreeTimers _timers = new();
     private readonly SubtreeFailover _failover;
@@ -40,15 +37,12 @@ internal sealed partial class TreeBroadcasts
         OwnChunks chunks)
     {
         Own = new OwnBroadcasts(window, chunks);
-        _settings = settings;
         _aftercare = new Aftercare(memory.Keeps);
-        _meshFanOut = meshFanOut;
         _memory = memory;
-        _random = random;
         _counters = counters;
-        _split = split;
         _timeouts = new AnswerTimeouts(settings);
         _failover = new SubtreeFailover(settings, _timeouts, _timers, random, counters);
+        _delegator = new Delegator(settings, meshFanOut, memory, split, _timeouts, _failover, random, counters);
         _checks = new SubtreeChecks(settings, _timeouts, Scores, random, counters);
     }
 
@@ -82,7 +76,7 @@ internal sealed partial class TreeBroadcasts
     public int Publish(HeldMessage held, BroadcastPlan plan, TimeSpan? reachLimit, Turn turn)
     {
         var header = new HopHeader(held.Id, plan, MaxHops - 1, 1, WantsReach: reachLimit is not null);
-        var subtrees = Serve(held, header, 0, PeerId.Bits, ModeFor(held), turn);
+        var subtrees = _delegator.ServeNew(held, header, PeerId.Bits, origin: null, turn);
         if (held.Work is TreeMessage { Open: > 0 } message)
         {
             Own.Published(message);
@@ -90,7 +84,7 @@ internal sealed partial class TreeBroadcasts
         }
 
         if (reachLimit is { } limit)
-            _reach.Begin(MessageFor(held, header), turn.Now + limit, turn.Output);
+            _reach.Begin(TreeMessage.Of(held, header), turn.Now + limit, turn.Output);
 
         return subtrees;
     }
@@ -98,7 +92,7 @@ internal sealed partial class TreeBroadcasts
     /// <summary>Publishes a chunk of this peer: another peer spreads it to everybody.</summary>
     public void PublishThrough(Contact first, HeldMessage chunk, BroadcastPlan plan, Turn turn)
     {
-        HandOn(first, chunk, new HopHeader(chunk.Id, plan, MaxHops - 1, 1), turn);
+        _delegator.HandOn(first, chunk, new HopHeader(chunk.Id, plan, MaxHops - 1, 1), turn);
         Own.Published((TreeMessage)chunk.Work!);
     }
 
@@ -106,7 +100,7 @@ internal sealed partial class TreeBroadcasts
     public void OnChunkOfLeaf(HeldMessage chunk, Contact leaf, in HopHeader header, Contact first, Turn turn)
     {
         Acknowledge(leaf, header.Id, header.Height, reached: 1, turn);
-        HandOn(first, chunk, header.Next(), turn);
+        _delegator.HandOn(first, chunk, header.Next(), turn);
     }
 
     /// <summary>Acknowledges and forwards a message that was received for the first time.</summary>
@@ -119,13 +113,13 @@ internal sealed partial class TreeBroadcasts
         if (header.TimeToLive == 0)
             _counters.Expired += held.Count;
         else
-            Serve(held, header.Next(), 0, header.Height, ModeFor(held), turn, origin);
+            _delegator.ServeNew(held, header.Next(), header.Height, origin, turn);
 
         if (!header.WantsReach)
             return;
 
         // Keep the message even if nothing is left to serve, because the acknowledgement may get lost.
-        var message = MessageFor(held, header.Next());
+        var message = TreeMessage.Of(held, header.Next());
         message.Reach = new ReachTally(from, header.Height) { IsReported = message.Open == 0 };
         Acknowledge(from, header.Id, header.Height, message.Open == 0 ? 1u + held.Leaves : null, turn);
     }
@@ -137,7 +131,7 @@ internal sealed partial class TreeBroadcasts
     {
         Acknowledge(from, header.Id, header.Height, ReachTally.Find(held, from, header.Height) is { } message ? ReachTally.ReportedCount(message) : 0, turn);
         if (header.TimeToLive > 0)
-            ServeDifference(held, header.Next(), header.Height, turn);
+            _delegator.ServeDifference(held, header.Next(), header.Height, turn);
     }
 
     /// <summary>Acknowledges a message that this peer does not keep, so that the sender does not send it again.</summary>
@@ -151,7 +145,7 @@ internal sealed partial class TreeBroadcasts
             return;
 
         var header = new HopHeader(held.Id, BroadcastPlan.Tree, MaxHops / 2, 1);
-        Serve(held, header, 0, turn.Neighbours.Table.NearHeight, ServeMode.Aftercare, turn);
+        _delegator.OfferToNearest(held, header, turn);
     }
 
     /// <summary>Records that a contact is alive, because it has sent something.</summary>
@@ -170,92 +164,6 @@ internal sealed partial class TreeBroadcasts
 
         _reach.Advance(turn);
         _checks.Advance(turn);
-    }
-
-    private void HandOn(Contact first, HeldMessage chunk, in HopHeader header, Turn turn) =>
-        _failover.Begin(new SubtreeTask(MessageFor(chunk, header), first, length: 0, isComplete: false), first, turn);
-
-    /// <summary>Serves the buckets that were not served before, by offers only: a second payload might be a duplicate.</summary>
-    private void ServeDifference(HeldMessage held, in HopHeader header, int height, Turn turn)
-    {
-        if (height > held.Served)
-            Serve(held, header, held.Served, height, ServeMode.Offer, turn);
-    }
-
-    /// <summary>Serves a subtree that does not contain this peer, by offering the message to the contacts it knows there.</summary>
-    private void ServeElsewhere(HeldMessage held, in HopHeader header, in Subtree subtree, Turn turn)
-    {
-        var entries = turn.Neighbours.Table.BucketOf(subtree.Point);
-        foreach (ref readonly var entry in entries)
-        {
-            if (!subtree.Contains(entry.Contact.Id) || !_memory.MayPassOn(held))
-                continue;
-
-            var task = new SubtreeTask(MessageFor(held, header), entry.Contact, subtree.Length, isComplete: false);
-            _failover.Begin(task, turn);
-            ReportIfClosed(task, turn);
-            return;
-        }
-    }
-
-    /// <summary>Divides the buckets between two heights into subtrees and starts to serve each of them.</summary>
-    /// <returns>The number of subtrees.</returns>
-    private int Serve(HeldMessage held, in HopHeader header, int from, int below, ServeMode mode, Turn turn, PeerId? origin = null)
-    {
-        held.Served = (ushort)Math.Max(held.Served, below);
-        var table = turn.Neighbours.Table;
-        var fanOut = header.Plan == BroadcastPlan.Supernode ? _meshFanOut : _settings.FanOut;
-
-        // An origin that knows everybody sends to everybody. Sparing it would cost the others a second hop and a signature check.
-        if (held.Hops > 0 || table.Count > table.K)
-            fanOut = FanOutBudget.Of(fanOut, _failover.Load.Read(turn.Now), _timeouts.MeanLoad, header.Hops, below);
-
-        var isChunk = held.IsChunk;
-        if (isChunk)
-            fanOut = FanOutBudget.OfChunk(fanOut, _timeouts.Lateness);
-        _split.Divide(table, _timeouts, from, below, _settings, fanOut, held.Needs, isChunk ? origin : null);
-        if (isChunk)
-            _split.PutLargestFirst();
-        if (!_split.Parts.IsEmpty && !_memory.MayPassOn(held))
-            _split.Clear();
-        var subtrees = 0;
-        foreach (ref readonly var part in _split.Parts)
-        {
-            var candidates = _split.CandidatesOf(part);
-            var chosen = DelegateChoice.Of(candidates, _settings, turn, _random, Scores);
-            if (chosen is null && SubtreeSplit.IsDead(candidates))
-            {
-                _counters.RegionsSkipped++;
-                continue;
-            }
-
-            subtrees++;
-            var message = MessageFor(held, header);
-            var task = new SubtreeTask(message, candidates[0].Contact, part.Length, part.IsComplete) { IsAftercare = mode == ServeMode.Aftercare };
-            if (chosen is null)
-                _failover.Begin(task, turn);
-            else if (mode != ServeMode.Send)
-                _failover.BeginWithOffer(task, chosen, turn);
-            else
-                _failover.Begin(task, chosen, turn);
-        }
-
-        _split.Clear();
-        return subtrees;
-    }
-
-    /// <summary>A payload sent to a dead peer wastes its bytes, while an offer costs a round trip. Only large payloads are worth that.</summary>
-    private ServeMode ModeFor(HeldMessage held) =>
-        held.Length >= _settings.OfferFirstBytes ? ServeMode.Offer : ServeMode.Send;
-
-    private static TreeMessage MessageFor(HeldMessage held, in HopHeader header)
-    {
-        if (held.Work is TreeMessage known)
-            return known;
-
-        var message = new TreeMessage(held, header);
-        held.Work = message;
-        return message;
     }
 
     private TreeMessage? MessageOf(MessageId id) => _memory.Find(id)?.Work as TreeMessage;

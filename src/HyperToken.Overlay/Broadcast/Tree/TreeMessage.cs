@@ -15,7 +15,7 @@ internal sealed class TreeMessage
 
     public HeldMessage Held { get; }
 
-    /// <summary>The hop header for the next hop, without the height.</summary>
+    /// <summary>The hop header for the next hop, without height and scope.</summary>
     public HopHeader Header { get; }
 
     /// <summary>All subtrees. Served ones are kept, because their delegates may be asked for help.</summary>
@@ -52,20 +52,29 @@ internal sealed class TreeMessage
     /// <summary>Acknowledged broadcast: the count of reached peers. Null for other broadcasts.</summary>
     public ReachTally? Reach { get; set; }
 
+    /// <summary>Returns the state of forwarding a message, which begins with this header if there is none.</summary>
+    public static TreeMessage Of(HeldMessage held, in HopHeader header)
+    {
+        if (held.Work is not TreeMessage message)
+            held.Work = message = new TreeMessage(held, header);
+
+        return message;
+    }
+
     /// <summary>Returns the open subtree of this height that a contact serves or lies in, or null.</summary>
-    /// <param name="id">The contact that sent the frame.</param>
+    /// <param name="from">The contact that sent the frame.</param>
     /// <param name="height">The height in the frame.</param>
     /// <param name="isServe">Whether the frame may answer a request to serve a subtree, which need not contain the contact.</param>
-    public SubtreeTask? OpenSubtreeOf(in PeerId id, int height, bool isServe)
+    public SubtreeTask? OpenSubtreeOf(Contact from, int height, bool isServe)
     {
         SubtreeTask? own = null;
         foreach (var subtree in Subtrees)
         {
             if (!subtree.IsOpen || subtree.Height != height)
                 continue;
-            if (isServe && subtree.Phase == SubtreePhase.AskedToServe && subtree.Delegate?.Id == id)
+            if (isServe && subtree.Phase == SubtreePhase.AskedToServe && subtree.Delegate?.Id == from.Id)
                 return subtree;
-            if (own is null && subtree.Contains(id))
+            if (own is null && (subtree.Admits(from) || subtree.WasSentTo(from)))
                 own = subtree;
         }
 

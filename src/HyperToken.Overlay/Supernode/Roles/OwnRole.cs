@@ -21,6 +21,9 @@ internal sealed class OwnRole(Contact self)
     /// <summary>Whether the peer meets the minimum requirements for a supernode.</summary>
     public bool IsEligible { get; set; }
 
+    /// <summary>Whether the peer's line was saturated below the minimum bandwidth of a supernode.</summary>
+    public bool HasSlowLine { get; set; }
+
     /// <summary>Whether the role or the attachments have changed since they were last published.</summary>
     public bool HasNews { get; set; }
 

@@ -19,13 +19,31 @@ internal sealed class StepDownRule
     /// </summary>
     private const double FastestShrinking = 0.5;
 
+    /// <summary>The lead in score that another supernode needs to count as better. A third of the full bandwidth is worth this.</summary>
+    private const float ClearLead = 0.1f;
+
     private readonly SupernodeSettings _settings;
     private Instant? _since;
+    private Instant? _slowSince;
 
     public StepDownRule(SupernodeSettings settings) => _settings = settings;
 
     /// <summary>Starts over, because the peer has just become a supernode.</summary>
-    public void Begin() => _since = null;
+    public void Begin() => _since = _slowSince = null;
+
+    /// <summary>
+    /// Whether a supernode on a slow line should make room, even without a surplus. Most others must be clearly better: where all lines
+    /// are saturated, fewer supernodes would make it worse.
+    /// </summary>
+    /// <param name="own">This peer.</param>
+    /// <param name="others">The scores of other supernodes, 0 where unknown.</param>
+    /// <param name="now">The current time.</param>
+    public bool IsTooSlow(OwnRole own, IEnumerable<float> others, Instant now)
+    {
+        _slowSince = own.HasSlowLine ? _slowSince ?? now : null;
+        return now - _slowSince >= _settings.GracePeriod
+            && 2 * others.Count(score => score > own.Score + ClearLead) > others.Count(score => score > 0);
+    }
 
     /// <param name="census">The estimated size of the network.</param>
     /// <param name="surplus">The number of supernodes above the target, negative if there are too few.</param>

@@ -174,7 +174,7 @@ public sealed class SubtreeSplitTests
         Tables.Snapshot(TreeTables.Self, buckets.SelectMany(bucket => TreeTables.InBucket(bucket.Bucket, bucket.Count)));
 
     private void Divide(NeighbourSnapshot table, int from, int below, int fanOut) =>
-        _split.Divide(table, new AnswerTimeouts(Settings), from, below, Settings, fanOut);
+        _split.Divide(table, new AnswerTimeouts(Settings), from, below, Settings, fanOut, new Receivers(PlanSet.Tree));
 
     private SubtreeSplit.Part[] Parts() => _split.Parts.ToArray();
 

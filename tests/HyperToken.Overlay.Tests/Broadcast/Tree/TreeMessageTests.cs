@@ -17,10 +17,10 @@ public sealed class TreeMessageTests
     public void Of_subtrees_that_a_contact_lies_in_the_one_of_the_height_should_be_found()
     {
         var (wide, narrow) = (Subtree(Far, 1), Subtree(Far, 9));
-        Assert.Same(wide, _message.OpenSubtreeOf(Far.Id, wide.Height, isServe: false));
-        Assert.Same(narrow, _message.OpenSubtreeOf(Far.Id, narrow.Height, isServe: false));
-        Assert.Null(_message.OpenSubtreeOf(Far.Id, 200, isServe: false));
-        Assert.Null(_message.OpenSubtreeOf(Near.Id, wide.Height, isServe: false));
+        Assert.Same(wide, _message.OpenSubtreeOf(Far, wide.Height, isServe: false));
+        Assert.Same(narrow, _message.OpenSubtreeOf(Far, narrow.Height, isServe: false));
+        Assert.Null(_message.OpenSubtreeOf(Far, 200, isServe: false));
+        Assert.Null(_message.OpenSubtreeOf(Near, wide.Height, isServe: false));
     }
 
     [Fact]
@@ -28,7 +28,7 @@ public sealed class TreeMessageTests
     {
         var subtree = Subtree(Far, 1);
         subtree.Phase = SubtreePhase.Served;
-        Assert.Null(_message.OpenSubtreeOf(Far.Id, subtree.Height, isServe: false));
+        Assert.Null(_message.OpenSubtreeOf(Far, subtree.Height, isServe: false));
     }
 
     [Fact]
@@ -36,8 +36,8 @@ public sealed class TreeMessageTests
     {
         var (own, asked) = (Subtree(Near, 2), Subtree(Far, 2));
         (asked.Phase, asked.Delegate) = (SubtreePhase.AskedToServe, Near);
-        Assert.Same(asked, _message.OpenSubtreeOf(Near.Id, own.Height, isServe: true));
-        Assert.Same(own, _message.OpenSubtreeOf(Near.Id, own.Height, isServe: false));
+        Assert.Same(asked, _message.OpenSubtreeOf(Near, own.Height, isServe: true));
+        Assert.Same(own, _message.OpenSubtreeOf(Near, own.Height, isServe: false));
     }
 
     [Fact]

@@ -73,6 +73,22 @@ internal static class SlowPeersText
     public static bool IsAllowed(SlowPeerOptions slow) => Shares.Contains(slow.Share) && Factors.Contains(slow.Factor);
 }
 
+/// <summary>Reads and writes slow lines, such as <c>0.2@50KB</c> for a fifth of the peers with 50,000 bytes a second.</summary>
+internal static class SlowLinesText
+{
+    public const string Allowed = "P@BYTES with P 0 to 1 and BYTES 1 or more; or none";
+    private static readonly NumberRange Bandwidths = new(1, 1_000_000_000_000) { IsOfBytes = true };
+
+    public static SlowLineOptions? Read(string text) =>
+        text.Split('@') is [var share, var bytes] && NumberText.Read(share) is { } part && Bandwidths.ReadWhole(bytes) is { } bandwidth
+            ? new SlowLineOptions(part, bandwidth)
+            : null;
+
+    public static string Write(SlowLineOptions slow) => $"{NumberText.Write(slow.Share)}@{NumberText.Write(slow.Bandwidth)}";
+
+    public static bool IsAllowed(SlowLineOptions slow) => slow.Share is >= 0 and <= 1 && Bandwidths.Contains(slow.Bandwidth);
+}
+
 /// <summary>Reads and writes hostile peers, such as <c>0.2</c> for a fifth that does everything, or <c>0.2@drop+lie</c>.</summary>
 internal static class HostileText
 {

@@ -76,6 +76,18 @@ internal static class LinkSettings
             "Whether each link has one latency, with 5 % of jitter per frame, or each frame its own",
             o => o.LatencyScope,
             (o, scope) => o with { LatencyScope = scope }),
+        make.WholeOrNone(
+            "regions",
+            "N",
+            "Spreads the peers over so many regions, the first places of --latency if it has any, and tells each peer its own",
+            new(2, 64),
+            o => o.Regions,
+            (o, n) => o with { Regions = (int?)n }),
+        make.Flag(
+            "ignoreRegions",
+            "The peers are not told their regions, for comparison",
+            o => o.IgnoreRegions,
+            (o, on) => o with { IgnoreRegions = on }),
         make.Number(
             "loss",
             "P",
@@ -218,6 +230,11 @@ internal static class FaultSettings
             NumberRange.NotAll,
             o => o.CrashSupernodes,
             (o, share) => o with { CrashSupernodes = share }),
+        make.Flag(
+            "crashRegion",
+            "All peers of the first region crash without notice; no other peers crash",
+            o => o.CrashRegion,
+            (o, on) => o with { CrashRegion = on }),
         make.Form(
             "crashWindow",
             "A..B",
@@ -282,6 +299,16 @@ internal static class FaultSettings
             SlowPeersText.Read,
             SlowPeersText.Write,
             SlowPeersText.IsAllowed),
+        make.FormOrNone(
+            "slowLines",
+            "P@BYTES",
+            "A share of the peers can send and receive only so many bytes per second",
+            SlowLinesText.Allowed,
+            o => o.SlowLines,
+            (o, slow) => o with { SlowLines = slow },
+            SlowLinesText.Read,
+            SlowLinesText.Write,
+            SlowLinesText.IsAllowed),
         make.FormOrNone(
             "hostile",
             "P[@CONDUCT]",

@@ -1,0 +1,161 @@
+using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Strategy;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Overlay.Broadcast.Tree;
+
+/// <summary>
+/// Divides the peers that a message has to reach into subtrees, and chooses a delegate for each. From there on,
+/// <see cref="SubtreeFailover"/> looks after them. Every header here is that of the next hop.
+/// </summary>
+internal sealed class Delegator(
+    TreeSettings settings,
+    int meshFanOut,
+    MessageMemory memory,
+    SubtreeSplit split,
+    AnswerTimeouts timeouts,
+    SubtreeFailover failover,
+    RandomSource random,
+    PeerCounters counters)
+{
+    /// <summary>Serves the buckets below a height. A peer that serves the whole network first starts a tree in each other region.</summary>
+    /// <returns>The number of subtrees.</returns>
+    public int ServeNew(HeldMessage held, HopHeader header, int height, PeerId? origin, Turn turn)
+    {
+        // A payload sent to a dead peer wastes its bytes, while an offer costs a round trip. Only large payloads are worth that.
+        var mode = held.Length >= settings.OfferFirstBytes ? ServeMode.Offer : ServeMode.Send;
+        var entered = 0;
+
+        // A count of the reached peers takes one tree for all regions, because a courier is in two trees and would spoil it.
+        if (height == PeerId.Bits && header is { Scope: null, WantsReach: false } && turn.Neighbours.Region.IsSet)
+            (entered, header) = EnterOtherRegions(held, header, mode, turn);
+
+        return entered + Serve(held, header, 0, height, mode, turn, origin);
+    }
+
+    /// <summary>Serves the peers that were not served before, by offers: a second payload might be a duplicate.</summary>
+    public void ServeDifference(HeldMessage held, in HopHeader header, int height, Turn turn)
+    {
+        var served = held.Scope is null || held.Scope == header.Scope ? held.Served : 0;
+        if (height > served)
+            Serve(held, header, served, height, ServeMode.Offer, turn);
+    }
+
+    /// <inheritdoc cref="Aftercare"/>
+    public void OfferToNearest(HeldMessage held, in HopHeader header, Turn turn) =>
+        Serve(held, header, 0, turn.Neighbours.Table.NearHeight, ServeMode.Aftercare, turn);
+
+    /// <summary>Lets another peer spread a chunk to everybody.</summary>
+    public void HandOn(Contact first, HeldMessage chunk, in HopHeader header, Turn turn) =>
+        failover.Begin(new SubtreeTask(TreeMessage.Of(chunk, header), first, length: 0, isComplete: false), first, turn);
+
+    /// <summary>Gives a subtree that was acknowledged and not served to a contact in it that lacks the message.</summary>
+    public void ServeAgain(SubtreeTask lost, Contact successor, Turn turn)
+    {
+        var message = TreeMessage.Of(lost.Message.Held, lost.Message.Header);
+        failover.Begin(new SubtreeTask(message, successor, lost.Subtree.Length, lost.IsComplete) { Scope = lost.Scope }, successor, turn);
+    }
+
+    /// <summary>Serves a subtree that does not contain this peer, by offering the message to the contacts it knows there.</summary>
+    /// <returns>The task, or null if it knows nobody there.</returns>
+    public SubtreeTask? ServeElsewhere(HeldMessage held, in HopHeader header, in Subtree subtree, Turn turn)
+    {
+        foreach (ref readonly var entry in turn.Neighbours.Table.BucketOf(subtree.Point))
+        {
+            if (!subtree.Contains(entry.Contact.Id) || !memory.MayPassOn(held))
+                continue;
+
+            var message = TreeMessage.Of(held, header);
+            var task = new SubtreeTask(message, entry.Contact, subtree.Length, isComplete: false) { Scope = header.Scope };
+            failover.Begin(task, turn);
+            return task;
+        }
+
+        return null;
+    }
+
+    /// <returns>The number of regions entered, and the header for all peers outside them.</returns>
+    private (int Entered, HopHeader Header) EnterOtherRegions(HeldMessage held, in HopHeader header, ServeMode mode, Turn turn)
+    {
+        var regions = RegionSplit.Of(turn.Neighbours, timeouts, held.Needs);
+        if (regions.Length == 0 || !memory.MayPassOn(held))
+            return (0, header);
+
+        var message = TreeMessage.Of(held, header);
+        foreach (var (region, candidates) in regions)
+        {
+            var task = new SubtreeTask(message, candidates[0].Contact, length: 0, isComplete: false) { Scope = RegionScope.Only(region) };
+            Begin(task, candidates, mode, turn);
+        }
+
+        return (regions.Length, header with { Scope = RegionScope.AllBut(Array.ConvertAll(regions, entered => entered.Region)) });
+    }
+
+    /// <summary>Divides the buckets between two heights into subtrees and starts to serve each of them.</summary>
+    /// <returns>The number of subtrees.</returns>
+    private int Serve(HeldMessage held, in HopHeader header, int from, int below, ServeMode mode, Turn turn, PeerId? origin = null)
+    {
+        // The work of a courier must not count when the tree of its own region asks what it has served.
+        if (header.Scope.Includes(turn.Neighbours.Region))
+            (held.Served, held.Scope) = ((ushort)Math.Max(held.Served, below), held.Scope ?? header.Scope);
+
+        var receivers = new Receivers(held.Needs, header.Scope, held.IsChunk ? origin : null);
+        split.Divide(turn.Neighbours.Table, timeouts, from, below, settings, FanOutOf(held, header, below, turn), receivers);
+        if (held.IsChunk)
+            split.PutLargestFirst();
+        if (!split.Parts.IsEmpty && !memory.MayPassOn(held))
+            split.Clear();
+
+        // A delegate without a region passes a message on without its scope.
+        var hasLostScope = header.Scope is null && held.Scope is not null;
+        var subtrees = 0;
+        foreach (ref readonly var part in split.Parts)
+        {
+            var candidates = split.CandidatesOf(part);
+            if (SubtreeSplit.IsDead(candidates))
+            {
+                counters.RegionsSkipped++;
+                continue;
+            }
+
+            subtrees++;
+            var task = new SubtreeTask(TreeMessage.Of(held, header), candidates[0].Contact, part.Length, part.IsComplete)
+            {
+                IsAftercare = mode == ServeMode.Aftercare,
+                Scope = header.Scope,
+                NeedsCourier = part.NeedsCourier,
+            };
+
+            // An offer has no scope, so each peer answers it for its own region. That says too little if it is to serve others.
+            var servesOthers = part.NeedsCourier || (hasLostScope && part is not { IsComplete: true, Count: 1 });
+            Begin(task, candidates, servesOthers ? ServeMode.Send : mode, turn);
+        }
+
+        split.Clear();
+        return subtrees;
+    }
+
+    private void Begin(SubtreeTask task, ReadOnlySpan<Candidate> candidates, ServeMode mode, Turn turn)
+    {
+        if (DelegateChoice.Of(candidates, settings, turn, random, memory.Scores) is not { } chosen)
+            failover.Begin(task, turn);
+        else if (mode == ServeMode.Send)
+            failover.Begin(task, chosen, turn);
+        else
+            failover.BeginWithOffer(task, chosen, turn);
+    }
+
+    private int FanOutOf(HeldMessage held, in HopHeader header, int below, Turn turn)
+    {
+        var table = turn.Neighbours.Table;
+        var fanOut = header.Plan == BroadcastPlan.Supernode ? meshFanOut : settings.FanOut;
+
+        // An origin that knows everybody sends to everybody. Sparing it would cost the others a second hop and a signature check.
+        if (held.Hops > 0 || table.Count > table.K)
+            fanOut = FanOutBudget.Of(fanOut, failover.Load.Read(turn.Now), timeouts.MeanLoad, header.Hops, below);
+
+        return held.IsChunk ? FanOutBudget.OfChunk(fanOut, timeouts.Lateness) : fanOut;
+    }
+}

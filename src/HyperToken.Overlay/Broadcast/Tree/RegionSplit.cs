@@ -1,0 +1,38 @@
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Strategy;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Overlay.Broadcast.Tree;
+
+/// <summary>
+/// Chooses the other regions that get a tree of their own, so that a broadcast enters each of them once. One more tree reaches all
+/// remaining peers, so nobody depends on the root knowing of its region.
+/// </summary>
+internal static class RegionSplit
+{
+    /// <summary>A delegate without a region serves all regions in its subtree. More of them than this cause too many duplicates.</summary>
+    private const double MaxShareWithoutRegion = 0.25;
+
+    /// <summary>Returns the regions, each with the contacts through which a broadcast could enter it.</summary>
+    public static (RegionId Region, Candidate[] Candidates)[] Of(PeerNeighbours neighbours, AnswerTimeouts timeouts, PlanSet needs)
+    {
+        var table = neighbours.Table;
+        var byRegion = table.Entries
+            .Where(entry => (entry.Contact.Plans & needs) == needs && timeouts.TrustIn(entry) != Trust.Dead)
+            .ToLookup(entry => entry.Contact.Region, entry => timeouts.Assess(table.Self, entry));
+        if (byRegion[default].Count() > MaxShareWithoutRegion * table.Count)
+            return [];
+
+        // A region with less than one contact in a full bucket would need a courier in most subtrees.
+        var minContacts = Math.Max(2, table.Count / table.K);
+        return
+        [
+            .. byRegion
+                .Where(region => region.Key.IsSet && region.Key != neighbours.Region && region.Count() >= minContacts)
+                .OrderByDescending(region => region.Count())
+                .Take(RegionScope.MaxExcluded)
+                .Select(region => (region.Key, region.ToArray())),
+        ];
+    }
+}

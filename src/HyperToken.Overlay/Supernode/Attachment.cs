@@ -1,0 +1,64 @@
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Overlay.Supernode;
+
+/// <summary>What a leaf knows of a supernode that it is attached to, or has asked to attach to.</summary>
+internal sealed class Attachment(SupernodeLoad load, bool wantsPrimary)
+{
+    private const int AnswersOfNew = 4;
+
+    /// <summary>Is added to round trips, so that those of a local network differ little.</summary>
+    private static readonly TimeSpan Indifference = TimeSpan.FromMilliseconds(20);
+
+    private TimeSpan? _roundTrip;
+    private long _answers;
+
+    public SupernodeLoad Load { get; private set; } = load;
+
+    public Contact Contact => Load.Contact;
+
+    /// <summary>Its primary and standby leaves together.</summary>
+    public int Leaves => Load.PrimaryLeaves + Load.StandbyLeaves;
+
+    public int NetworkSize { get; private set; }
+
+    public bool WantsPrimary { get; set; } = wantsPrimary;
+
+    public bool IsAttached { get; private set; }
+
+    public int Unanswered { get; private set; }
+
+    public Instant DueAt { get; private set; } = Instant.Never;
+
+    /// <summary>The time of the first unanswered question, or null if all were answered.</summary>
+    public Instant? AskedAt { get; private set; }
+
+    public bool IsNewAndNearerThan(Attachment other) => _answers <= AnswersOfNew && DistanceBeside(other) < 0.8;
+
+    /// <summary>Returns the number of leaves, weighted by distance: at twice the round trip of the other, they count 1.4 times.</summary>
+    public double CostBeside(Attachment other) => Load.PrimaryLeaves * Math.Sqrt(DistanceBeside(other));
+
+    /// <summary>Times an answer. A short one counts at once, because a long one may have waited for a link or a busy machine.</summary>
+    public void Measure(Instant now)
+    {
+        _answers++;
+        if (Unanswered == 1 && now - AskedAt is { } time)
+            _roundTrip = _roundTrip is { } known && known < time ? known + ((time - known) / 8) : time;
+    }
+
+    public void Asked(bool isPrimary, Instant now, Instant dueAt)
+    {
+        WantsPrimary = isPrimary;
+        AskedAt ??= now;
+        Unanswered++;
+        DueAt = dueAt;
+    }
+
+    public void Answered(SupernodeLoad answer, int networkSize, Instant dueAt)
+    {
+        (Load, NetworkSize, IsAttached, Unanswered, DueAt, AskedAt) = (answer, networkSize, true, 0, dueAt, null);
+    }
+
+    private double DistanceBeside(Attachment other) => (_roundTrip + Indifference) / (other._roundTrip + Indifference) ?? 1;
+}

@@ -1,0 +1,78 @@
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
+
+namespace HyperToken.Overlay.Supernode;
+
+/// <summary>
+/// Measures how much a peer can send. Little traffic says nothing about that, so only saturated links count: those that have not sent all
+/// of what waited for them at the last sample. A few of them have slow receivers. If they carry most of the traffic, the peer's own line
+/// is the limit.
+/// </summary>
+internal sealed class BandwidthMeter
+{
+    private const int MinSaturatedLinks = 3;
+
+    /// <summary>The weight of a rate above the capacity. One alone proves little, because empty sockets accept more at first.</summary>
+    private const double RecoveryWeight = 0.125;
+
+    /// <summary>The cause may have passed by then, and a leaf sends too little to find out.</summary>
+    private static readonly TimeSpan ValidFor = TimeSpan.FromHours(1);
+
+    private Dictionary<PeerId, SendQueue> _previous = [];
+    private Instant _previousAt;
+
+    // Sockets accept bytes in bursts, so a rate is taken over all the time since links became saturated.
+    private Period _saturation;
+    private double _capacity;
+    private Instant _validUntil;
+
+    /// <summary>Returns the bytes per second that the line carries, or null if it was not saturated lately.</summary>
+    public double? CapacityAt(Instant now) => now < _validUntil ? _capacity : null;
+
+    public void Add(SendQueuesSampled sample)
+    {
+        if (sample.At <= _previousAt)
+            return;
+
+        var (latest, saturatedLinks) = SincePrevious(sample);
+        (_previous, _previousAt) = (sample.Queues.ToDictionary(queue => queue.To), sample.At);
+        _saturation = saturatedLinks >= MinSaturatedLinks ? _saturation + latest : default;
+        if (2 * _saturation.SaturatedBytes > _saturation.Bytes)
+            (_capacity, _validUntil) = (_saturation.Rate, sample.At + ValidFor);
+        else if (latest.Rate > _capacity)
+            _capacity += RecoveryWeight * (latest.Rate - _capacity);
+    }
+
+    private (Period Period, int SaturatedLinks) SincePrevious(SendQueuesSampled sample)
+    {
+        var (all, ofSaturated, saturatedLinks) = (0L, 0L, 0);
+        foreach (var queue in sample.Queues)
+        {
+            // A count that has fallen is that of a new link.
+            if (!_previous.TryGetValue(queue.To, out var before) || queue.SentBytes < before.SentBytes)
+                continue;
+
+            var sent = queue.SentBytes - before.SentBytes;
+            all += sent;
+            if (sent < before.QueuedBytes && queue.QueuedBytes > 0)
+                (saturatedLinks, ofSaturated) = (saturatedLinks + 1, ofSaturated + sent);
+        }
+
+        return (new Period(sample.At - _previousAt, all, ofSaturated), saturatedLinks);
+    }
+
+    /// <summary>The bytes that all links have sent within a time, and the part of the saturated ones.</summary>
+    private readonly record struct Period(TimeSpan Length, long Bytes, long SaturatedBytes)
+    {
+        public double Rate => Bytes / Length.TotalSeconds;
+
+        public static Period operator +(Period one, Period next) =>
+            new(one.Length + next.Length, one.Bytes + next.Bytes, one.SaturatedBytes + next.SaturatedBytes);
+    }
+}
+
+/// <summary>The sending side of a link.</summary>
+/// <param name="To">The peer at the other end.</param>
+/// <param name="SentBytes">The bytes sent since the link was opened.</param>
+/// <param name="QueuedBytes">The bytes that wait to be sent.</param>
+internal readonly record struct SendQueue(PeerId To, long SentBytes, long QueuedBytes);
