@@ -20,7 +20,7 @@ internal static class DelegateChoice
     private const double FaultWeight = 12;
 
     /// <summary>A contact in another region counts as this many times as far away: round trips alone do not tell zones apart.</summary>
-    private const double ForeignFactor = 16;
+    private const double ForeignFactor = 1_000;
 
     /// <summary>Returns the delegate, or null if no candidate is trusted.</summary>
     /// <param name="candidates">The contacts in the subtree.</param>

@@ -35,12 +35,15 @@ internal sealed class Delegator(
         return entered + Serve(held, header, 0, height, mode, turn, origin);
     }
 
-    /// <summary>Serves the peers that were not served before, by offers: a second payload might be a duplicate.</summary>
+    /// <summary>Serves the peers that were not served before, mostly by offers: a second payload might be a duplicate.</summary>
     public void ServeDifference(HeldMessage held, in HopHeader header, int height, Turn turn)
     {
         var served = held.Scope is null || held.Scope == header.Scope ? held.Served : 0;
+
+        // This peer has the message from another region's tree, so the peers of this tree still lack it.
+        var isNewTree = served == 0 && header.Scope is not null;
         if (height > served)
-            Serve(held, header, served, height, ServeMode.Offer, turn);
+            Serve(held, header, served, height, isNewTree ? ServeMode.Send : ServeMode.Offer, turn);
     }
 
     /// <inheritdoc cref="Aftercare"/>
@@ -109,7 +112,7 @@ internal sealed class Delegator(
             split.Clear();
 
         // A delegate without a region passes a message on without its scope.
-        var hasLostScope = header.Scope is null && held.Scope is not null;
+        var hasLostScope = header.Scope is null && mode == ServeMode.Offer && turn.Neighbours.Region.IsSet;
         var subtrees = 0;
         foreach (ref readonly var part in split.Parts)
         {

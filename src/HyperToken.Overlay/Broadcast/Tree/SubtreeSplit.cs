@@ -86,7 +86,9 @@ internal sealed class SubtreeSplit
                 _candidates.Add(timeouts.Assess(table.Self, entry));
         }
 
-        var isComplete = nearer + live <= table.K && !table.IsPartial;
+        // A neighbourhood of almost k contacts may have a few more peers. The sparser tree of a region would often skip one of them.
+        var mostKnown = receivers.Scope is null || table.Count <= table.K ? table.K : table.K * 3 / 4;
+        var isComplete = nearer + live <= mostKnown && !table.IsPartial;
         var needsCourier = receivers.Scope is not null && !isServed && !isComplete && _candidates.Count == start;
         if (needsCourier)
             AddCouriers(table, bucket, timeouts, receivers);
