@@ -97,7 +97,7 @@ public sealed class RoutedPeerManagerOptionsTests
     {
         const string hocon = "hypertoken.kademlia.k = 8\nhypertoken.kademlia.alpha = 5\nhypertoken.kademlia.dormant = 9\nhypertoken.auto.kademlia-threshold = 70\nhypertoken.supernode.preset = quick";
         var settings = Of(new RoutedPeerManagerOptions { KademliaConfig = new KademliaConfig { K = 6 } }, hocon).Peer;
-        Assert.Equal(new KademliaSettings(6, 3) { DormantSize = 9 }, settings.Kademlia);
+        Assert.Equal(new KademliaSettings { K = 6, DormantSize = 9 }, settings.Kademlia);
         Assert.Equal(70, settings.Auto.Thresholds.Kademlia);
         Assert.Equal(SupernodePreset.Quick.Settings, settings.Supernode);
     }

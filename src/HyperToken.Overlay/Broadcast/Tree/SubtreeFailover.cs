@@ -65,7 +65,9 @@ internal sealed class SubtreeFailover
     {
         Add(task);
         NextRound(task, turn);
-        task.IsSilent = IsSilent(task, turn.Now);
+
+        // With nobody to ask, the subtree was given up at once.
+        task.IsSilent = task.IsOpen && IsSilent(task, turn.Now);
     }
 
     /// <summary>Waits until a delegate that has acknowledged reports that its subtree is served.</summary>
