@@ -20,8 +20,8 @@ internal sealed record Chunk(ulong Message, int Index, int Count, int Length, Re
     public const int MaxBytes = 16 << 10;
 
     /// <summary>
-    /// The minimum length of all chunks but the last. A receiver reserves room for each of them, so many tiny ones would cost it
-    /// more than their sender.
+    /// The minimum length of all chunks but the last. A receiver allocates a slot for each chunk, so many tiny chunks would cost the
+    /// receiver more than the sender.
     /// </summary>
     public const int MinBytes = 1 << 10;
 
@@ -34,7 +34,7 @@ internal sealed record Chunk(ulong Message, int Index, int Count, int Length, Re
     /// <summary>The length of every chunk but the last, which may be shorter.</summary>
     public int Size => DivideUp(Length, Count);
 
-    /// <summary>Cuts a large message.</summary>
+    /// <summary>Splits a large message into chunks.</summary>
     /// <param name="whole">The message.</param>
     /// <param name="first">The number of the first chunk in the origin's stream of chunks.</param>
     public static EnvelopeBody[] Cut(EnvelopeBody whole, ulong first)
@@ -63,7 +63,7 @@ internal sealed record Chunk(ulong Message, int Index, int Count, int Length, Re
     /// </summary>
     public static ulong OtherStream(ulong incarnation) => ~incarnation;
 
-    /// <summary>Whether these bytes are this chunk.</summary>
+    /// <summary>Whether the chunk's fields are consistent, and the bytes match its length and hashes.</summary>
     public bool IsProvenBy(ReadOnlySpan<byte> bytes) =>
         Count > 1
         && Size >= MinBytes

@@ -6,12 +6,12 @@ using HyperToken.Overlay.Strategy;
 namespace HyperToken.Overlay.Broadcast.Chunks;
 
 /// <summary>
-/// Chooses the peers to which an origin sends the chunks of a large message. Each spreads its chunk to everybody. They are near
-/// ones, because the whole network waits for this hop.
+/// Chooses the first hop for each chunk of a large message. That peer then broadcasts the chunk. Peers with low latency are preferred,
+/// because the whole network waits for this hop.
 /// </summary>
 internal sealed class FirstPeers
 {
-    /// <summary>The number of contacts to draw from, so that the messages of one origin do not always load the same few.</summary>
+    /// <summary>The minimum number of candidates, so that the messages of one origin do not always load the same few peers.</summary>
     private const int Least = 30;
 
     private readonly List<Candidate> _near = [];
@@ -19,8 +19,8 @@ internal sealed class FirstPeers
     private int _next;
 
     /// <param name="table">The contacts to choose from.</param>
-    /// <param name="timeouts">Tells near peers from far ones.</param>
-    /// <param name="needs">The abilities that the peers must have.</param>
+    /// <param name="timeouts">Estimates the latency of each contact.</param>
+    /// <param name="needs">The capabilities that the peers must have.</param>
     /// <param name="chunks">The number of chunks.</param>
     /// <param name="random">The source of randomness.</param>
     public FirstPeers(NeighbourSnapshot table, AnswerTimeouts timeouts, PlanSet needs, int chunks, RandomSource random)
@@ -41,7 +41,9 @@ internal sealed class FirstPeers
             _near.RemoveRange(most, _near.Count - most);
     }
 
-    /// <summary>Returns the peer for the next chunk, or null if no contact is trusted. Each gets one before any gets a second.</summary>
+    /// <summary>
+    /// Returns the peer for the next chunk, or null if no contact is trusted. No peer is chosen again until all have been chosen.
+    /// </summary>
     public Contact? Next()
     {
         if (_near.Count == 0)

@@ -100,7 +100,7 @@ internal sealed class HashTree
         return above;
     }
 
-    /// <summary>Hashes twice. Otherwise a chunk that consists of two hashes could pass for an inner node.</summary>
+    /// <summary>Hashes twice. Otherwise a chunk that consists of two hashes could be mistaken for an inner node.</summary>
     private static void HashLeaf(ReadOnlySpan<byte> chunk, Span<byte> hash)
     {
         Span<byte> full = stackalloc byte[SHA256.HashSizeInBytes + 1];

@@ -6,8 +6,8 @@ using HyperToken.Overlay.Strategy;
 namespace HyperToken.Overlay.Broadcast.Chunks;
 
 /// <summary>
-/// Cuts this peer's large messages into chunks, and puts those of others together. Peers of version 0.1 take no chunks. A peer
-/// that knows any of them sends its large messages whole, and keeps whole copies of those of others.
+/// Splits this peer's large messages into chunks, and reassembles the messages of other peers. Version 0.1 does not support chunks. A peer
+/// with such a contact sends its large messages whole, and keeps a whole copy of each large message that it receives.
 /// </summary>
 internal sealed class LargeMessages
 {
@@ -27,16 +27,16 @@ internal sealed class LargeMessages
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => Partial.NextDeadline;
 
-    /// <summary>The messages of others of which some chunks are missing.</summary>
+    /// <summary>The incoming messages that still miss chunks.</summary>
     public PartialMessages Partial { get; }
 
     /// <summary>The chunks that this peer is sending.</summary>
     public OwnChunks Own { get; } = new();
 
-    /// <summary>The length up to which a payload is never cut.</summary>
+    /// <summary>The length up to which a payload is never split.</summary>
     public static int MaxWholeBytes(BroadcastSettings settings) => Math.Max(settings.MaxWholeBytes, Chunk.MaxBytes);
 
-    /// <summary>Cuts a message of this peer, unless it travels whole.</summary>
+    /// <summary>Splits a message of this peer and queues its chunks. Returns false if the message has to be sent whole.</summary>
     public bool TryCut(EnvelopeBody whole, BroadcastPlan plan, TimeSpan? reachLimit, Turn turn)
     {
         if (whole.Payload.Length <= MaxWholeBytes(_settings) || IsWantedWhole(whole, turn.Neighbours))
@@ -47,22 +47,22 @@ internal sealed class LargeMessages
         _nextChunk += (ulong)(chunks.Length + ParityChunks.For(chunks.Length));
         var parity = plan is BroadcastPlan.Tree or BroadcastPlan.Supernode && AllSupport(PlanSet.Parity, turn.Neighbours) ? ParityChunks.Of(chunks) : [];
 
-        // The last one tells how many peers were reached, so it has to be one that all peers take.
+        // Parity goes first: the last chunk counts the peers reached, so every peer must support it.
         Own.Add(new OwnLargeMessage(whole.Id, [.. parity, .. chunks], plan, reachLimit));
         return true;
     }
 
-    /// <summary>Whether a chunk may be accepted. One that contradicts earlier chunks of its message is a forgery, or they are.</summary>
+    /// <summary>Whether a chunk is consistent with the earlier chunks of its message. If it is not, one of them is forged.</summary>
     public bool Accepts(EnvelopeBody chunk) => Partial.Accepts(chunk);
 
     /// <summary>Adds a new chunk.</summary>
     /// <param name="chunk">The chunk.</param>
-    /// <param name="isRepair">Whether this peer has asked for it, or somebody has offered it.</param>
+    /// <param name="isRepair">Whether this peer has requested the chunk, or another peer has offered it.</param>
     /// <param name="turn">The current turn.</param>
     /// <returns>The whole message if it is complete now and was not received before, otherwise null.</returns>
     public EnvelopeBody? Add(EnvelopeBody chunk, bool isRepair, Turn turn)
     {
-        // A neighbour that takes no chunks may have sent the whole message meanwhile, and parity chunks often come last.
+        // A neighbour without chunk support may have sent the whole message meanwhile, and parity chunks often arrive last.
         var isComplete = _memory.Has(StreamId.Of(chunk.Origin, Chunk.OtherStream(chunk.Incarnation)), chunk.Chunk!.Message);
         if (chunk.Chunk.IsParity && isComplete)
             return null;
@@ -82,10 +82,10 @@ internal sealed class LargeMessages
         return null;
     }
 
-    /// <summary>Asks for late chunks, and gives up messages whose chunks nobody keeps any more.</summary>
+    /// <summary>Requests late chunks, and drops messages whose chunks have expired on all peers.</summary>
     public void Advance(Turn turn) => Partial.Advance(turn);
 
-    /// <summary>Whether this peer knows others that take no chunks, and the message fits into a frame for them.</summary>
+    /// <summary>Whether a contact lacks chunk support, and the whole message fits into one frame.</summary>
     private bool IsWantedWhole(EnvelopeBody whole, PeerNeighbours neighbours) =>
         whole.Payload.Length <= _settings.MaxFramePayloadBytes && !AllSupport(PlanSet.Chunks, neighbours);
 

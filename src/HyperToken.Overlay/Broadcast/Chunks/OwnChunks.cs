@@ -6,18 +6,18 @@ using HyperToken.Overlay.Strategy;
 namespace HyperToken.Overlay.Broadcast.Chunks;
 
 /// <summary>
-/// Holds back the chunks of this peer's large messages, so that only a limited number waits for its connection at once. The
-/// limit follows how soon other peers take chunks over.
+/// Queues the chunks of this peer's large messages, and limits how many are in flight. The limit adapts to how fast other peers acknowledge
+/// chunks.
 /// </summary>
 internal sealed class OwnChunks
 {
     /// <summary>The number of chunks to send at first. A message of 1 MB goes out at once.</summary>
     private const int FirstWindow = 64;
 
-    /// <summary>All chunks under way may have to wait for the same link, and by default a link takes 2 MiB.</summary>
+    /// <summary>All chunks in flight may queue on the same link, which holds 2 MiB by default.</summary>
     private const int LargestWindow = 120;
 
-    /// <summary>Above this many bytes, the application waits with its next message.</summary>
+    /// <summary>Above this many queued bytes, the application's next message has to wait.</summary>
     private const long MaxWaitingBytes = 16 << 20;
 
     // Allocated on first use: most peers publish no large message.
@@ -25,13 +25,13 @@ internal sealed class OwnChunks
     private int _underWay;
     private long _waitingBytes;
 
-    /// <summary>The number of messages of which other peers have not taken over every chunk yet.</summary>
+    /// <summary>The number of messages with chunks that have not been handed over to other peers yet.</summary>
     public int Unfinished => _sending?.Messages.Count ?? 0;
 
-    /// <summary>Whether so much is waiting that the next message should wait too.</summary>
+    /// <summary>Whether the queue is so long that the next message should wait.</summary>
     public bool IsFull => _waitingBytes > MaxWaitingBytes;
 
-    /// <summary>Whether other peers have yet to take over chunks of a message.</summary>
+    /// <summary>Whether a message has chunks that have not been handed over yet.</summary>
     public bool Contains(in MessageId id) => _sending?.Messages.ContainsKey(id) == true;
 
     /// <summary>Adds a message. Its chunks follow those of earlier messages.</summary>
@@ -43,7 +43,7 @@ internal sealed class OwnChunks
         _waitingBytes += message.Length;
     }
 
-    /// <summary>Takes the next chunk to send. Returns false if too many are under way or none is left.</summary>
+    /// <summary>Takes the next chunk to send. Returns false if too many are in flight or none is left.</summary>
     public bool TryNext([NotNullWhen(true)] out EnvelopeBody? chunk, [NotNullWhen(true)] out OwnLargeMessage? message)
     {
         (chunk, message) = (null, null);
@@ -59,7 +59,7 @@ internal sealed class OwnChunks
         return true;
     }
 
-    /// <summary>Records that another peer has taken over a chunk, or that nobody can.</summary>
+    /// <summary>Records that another peer has accepted a chunk for forwarding, or that no peer can.</summary>
     public void OnHandedOver(HeldMessage held, Instant now)
     {
         if (_sending is null || !held.IsChunk || !held.Envelope.TryOpen(out var chunk) || !_sending.Messages.TryGetValue(chunk.WholeId, out var message))
@@ -74,7 +74,7 @@ internal sealed class OwnChunks
             _sending.Progressed.Add(message);
     }
 
-    /// <summary>Tells the application how much of its large messages other peers have taken over since the last call.</summary>
+    /// <summary>Notifies the application of each large message that has made progress since the last call.</summary>
     public void Report(IPeerOutput output)
     {
         if (_sending is null)
@@ -94,7 +94,7 @@ internal sealed class OwnChunks
 
         public List<OwnLargeMessage> Progressed { get; } = [];
 
-        /// <summary>Late chunks mean that the peer's own connection is full, where they also delay its small messages.</summary>
+        /// <summary>Late acknowledgements mean that chunks congest this peer's connection, which also delays its small messages.</summary>
         public PublishWindow Window { get; } = new(FirstWindow, LargestWindow) { Slack = TimeSpan.FromMilliseconds(250) };
     }
 }
@@ -128,12 +128,12 @@ internal sealed class OwnLargeMessage
 
     public TimeSpan? ReachLimit { get; }
 
-    /// <summary>The peers that spread the chunks, or null if this peer cannot choose them.</summary>
+    /// <summary>Chooses the first hop of each chunk. Null if this peer has no choice.</summary>
     public FirstPeers? FirstPeers { get; set; }
 
     public bool IsSent => _sent == _chunks.Length;
 
-    /// <summary>The number of bytes that other peers have taken over.</summary>
+    /// <summary>The number of payload bytes handed over to other peers.</summary>
     public int HandedOverBytes { get; private set; }
 
     public bool IsHandedOver => _handedOver == _chunks.Length;

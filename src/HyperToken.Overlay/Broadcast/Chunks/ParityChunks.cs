@@ -3,16 +3,15 @@ using System.Runtime.InteropServices;
 namespace HyperToken.Overlay.Broadcast.Chunks;
 
 /// <summary>
-/// Additional chunks of a large message, from which a peer computes chunks that it lacks. On a lossy network the last chunk then
-/// need not be waited for. Each parity chunk is the exclusive or (XOR) of chunks that are equally far apart, so it can replace any
-/// one of them.
+/// Forward error correction: additional chunks from which a peer recovers lost chunks of a large message without waiting for a
+/// retransmission. Each parity chunk is the XOR of a group of evenly spaced chunks, so it can replace any one of them.
 /// </summary>
 internal static class ParityChunks
 {
-    /// <summary>The number of chunks that one parity chunk covers at least. So parity adds at most 2 % to what is sent.</summary>
+    /// <summary>The minimum number of chunks that one parity chunk covers. Parity therefore adds at most 2 % to the traffic.</summary>
     private const int Covered = 50;
 
-    /// <summary>The number of parity chunks of a message with so many chunks.</summary>
+    /// <summary>Returns the number of parity chunks for a number of data chunks.</summary>
     public static int For(int chunks) => chunks / Covered;
 
     /// <summary>Computes the parity chunks of a message.</summary>
@@ -38,8 +37,8 @@ internal static class ParityChunks
         return parities;
     }
 
-    /// <summary>Computes the missing chunks of a message, if each of them is the only one that its parity chunk covers.</summary>
-    /// <param name="chunks">The chunks that have arrived in their places, followed by the parity chunks. Those that are missing are empty.</param>
+    /// <summary>Recovers the missing chunks of a message, if at most one chunk of each parity group is missing.</summary>
+    /// <param name="chunks">The data chunks by index, followed by the parity chunks. Missing chunks are empty.</param>
     /// <param name="count">The number of chunks without parity chunks.</param>
     /// <param name="length">The length of the message.</param>
     /// <returns>The message, which the caller has to check, or null if too much is missing.</returns>
@@ -86,7 +85,7 @@ internal static class ParityChunks
             Add(chunks[i].Span, result);
     }
 
-    /// <summary>Adds a chunk to a parity, or takes it out again: with XOR that is the same. Either may be shorter.</summary>
+    /// <summary>XORs a chunk into a parity buffer, which adds or removes the chunk. Either span may be the shorter one.</summary>
     private static void Add(ReadOnlySpan<byte> chunk, Span<byte> parity)
     {
         var length = Math.Min(chunk.Length, parity.Length);

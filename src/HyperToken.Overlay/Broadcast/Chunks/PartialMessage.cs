@@ -9,7 +9,7 @@ internal sealed class PartialMessage
 {
     private readonly EnvelopeBody _first;
 
-    // The chunks in their places, followed by the parity chunks.
+    // The data chunks by index, followed by the parity chunks.
     private readonly ReadOnlyMemory<byte>[] _chunks;
 
     /// <param name="first">The first chunk that has arrived.</param>
@@ -41,31 +41,30 @@ internal sealed class PartialMessage
 
     public Instant FirstAt { get; }
 
-    /// <summary>The time at which the latest chunk has arrived.</summary>
+    /// <summary>The time at which the latest chunk arrived.</summary>
     public Instant LatestAt { get; private set; }
 
-    /// <summary>The time at which the latest chunk has come along its tree, or zero if all were asked for.</summary>
+    /// <summary>The time at which a chunk last arrived along its broadcast tree, or zero if all chunks came by repair.</summary>
     public Instant SpreadAt { get; private set; }
 
     /// <summary>The average time between two chunks.</summary>
     public TimeSpan Gap => (LatestAt - FirstAt) / Math.Max(1, Place.Count - Missing);
 
-    /// <summary>The time at which others are asked for the missing chunks.</summary>
+    /// <summary>The time at which to request the missing chunks.</summary>
     public Instant AskAt { get; set; } = Instant.Never;
 
-    /// <summary>Whether others were asked for missing chunks.</summary>
+    /// <summary>Whether missing chunks have been requested.</summary>
     public bool HasAsked { get; set; }
 
-    /// <summary>The place of the first chunk that has arrived.</summary>
+    /// <summary>The header of the first chunk that arrived.</summary>
     public Chunk Place => _first.Chunk!;
 
     /// <summary>Whether a chunk belongs to this message, and not to another one that claims the same number.</summary>
     public bool Includes(EnvelopeBody chunk) => chunk.Chunk!.IsBeside(Place) && chunk.Sequence - (ulong)chunk.Chunk.Index == FirstSequence;
 
-    /// <summary>Whether a number in a stream is that of one of the chunks.</summary>
+    /// <summary>Whether a sequence number belongs to one of this message's chunks.</summary>
     public bool Has(in StreamId stream, ulong sequence) => sequence >= FirstSequence && sequence <= LastSequence && stream == Stream;
 
-    /// <summary>Adds a chunk.</summary>
     public void Add(EnvelopeBody chunk, Instant now, bool isRepair = false)
     {
         ref var place = ref _chunks[chunk.Chunk!.Index];
@@ -78,7 +77,9 @@ internal sealed class PartialMessage
     /// <summary>Returns the whole message. All chunks must have arrived.</summary>
     public EnvelopeBody ToWhole() => ToWhole(Join());
 
-    /// <summary>Computes the missing chunks from parity chunks. If one of these is forged, all are forgotten and counted as refused.</summary>
+    /// <summary>
+    /// Recovers the missing chunks from parity chunks. If the result proves a forgery, it drops all parity chunks and counts a rejection.
+    /// </summary>
     /// <returns>The chunks that were missing, or none if too few parity chunks have arrived.</returns>
     public EnvelopeBody[] ComputeMissing(PeerCounters counters)
     {
@@ -133,7 +134,7 @@ internal sealed class PartialMessage
         Proof = null,
     };
 
-    /// <summary>Copies the chunks into one piece of memory, unless they are next to each other, as with peers of one process.</summary>
+    /// <summary>Copies the chunks into one array, unless they are already contiguous, as they are between peers of one process.</summary>
     private ReadOnlyMemory<byte> Join()
     {
         if (MemoryMarshal.TryGetArray(_chunks[0], out var start) && AreAdjacent(start))

@@ -6,28 +6,28 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast.Chunks;
 
 /// <summary>
-/// Puts large messages together. When most chunks have arrived and no more come, it asks other peers for the rest. Chunks spread
-/// along different trees, so a contact that was not reached by one tree was most likely reached by the others.
+/// Reassembles large messages. If a message stalls after most of its chunks have arrived, this class requests the rest from a contact.
+/// Chunks spread along different trees, so a contact that one tree missed was most likely reached by the other trees.
 /// </summary>
 internal sealed class PartialMessages
 {
-    /// <summary>The maximum number of messages to put together at the same time.</summary>
+    /// <summary>The maximum number of messages to reassemble at the same time.</summary>
     private const int MaxMessages = 256;
 
-    /// <summary>The number of contacts of which the nearest is asked.</summary>
+    /// <summary>A request goes to the contact with the shortest round trip among this many random contacts.</summary>
     private const int Compared = 4;
 
     /// <summary>
-    /// Chunks count as late after this time, or after this share of the time that the others took: on slow links the next one may take
-    /// longer.
+    /// The minimum time after which missing chunks count as late. On slow links the time grows to <see cref="LateShare"/> of the time that
+    /// the earlier chunks took.
     /// </summary>
     private static readonly TimeSpan LatePause = TimeSpan.FromMilliseconds(100);
     private const double LateShare = 0.3;
 
-    /// <summary>No further chunks are expected after this many times the average time between two.</summary>
+    /// <summary>A message has stalled after this many average intervals without a chunk.</summary>
     private const int MaxGaps = 4;
 
-    /// <summary>The minimum time to wait for an answer.</summary>
+    /// <summary>The minimum time to wait for a response.</summary>
     private static readonly TimeSpan AnswerTime = TimeSpan.FromMilliseconds(200);
 
     private readonly MessageMemory _memory;
@@ -47,7 +47,7 @@ internal sealed class PartialMessages
         _random = random;
         _counters = counters;
 
-        // After a crash, go on with what had arrived before it.
+        // After a crash, resume with the chunks that had already arrived.
         for (var place = 0; place < memory.Window.Count; place++)
         {
             if (memory.Window[place] is { Form: MessageForm.Chunk } held && held.Envelope.TryOpen(out var chunk) && Accepts(chunk))
@@ -58,12 +58,12 @@ internal sealed class PartialMessages
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
-    /// <summary>Whether a chunk may be accepted. One that contradicts earlier chunks of its message is a forgery, or they are.</summary>
+    /// <summary>Whether a chunk is consistent with the earlier chunks of its message. If it is not, one of them is forged.</summary>
     public bool Accepts(EnvelopeBody chunk) => _messages is null || !_messages.TryGetValue(chunk.WholeId, out var message) || message.Includes(chunk);
 
     /// <summary>
-    /// Returns the message that a missing chunk belongs to if others of it still arrive along their trees, so that this one is probably on
-    /// its way too. On slow connections that may take minutes.
+    /// Returns the message of a missing chunk if its other chunks are still arriving along their trees, otherwise null. The missing chunk
+    /// is then probably in flight too, which may take minutes on a slow connection.
     /// </summary>
     public PartialMessage? FindArriving(in StreamId stream, ulong sequence, Instant now)
     {
@@ -84,7 +84,7 @@ internal sealed class PartialMessages
         _messages ??= [];
         if (!_messages.TryGetValue(id, out var message))
         {
-            // Chunks that came before are known, and would not be added again.
+            // A dropped message can never be completed, because its earlier chunks now count as duplicates.
             if (_givenUp?.Contains(id, now) == true)
                 return null;
 
@@ -97,7 +97,7 @@ internal sealed class PartialMessages
         message.Add(chunk, now, isRepair);
         foreach (var computed in message.ComputeMissing(_counters))
         {
-            // It may still arrive, and others may ask for it.
+            // Keep the recovered chunk: the original may still arrive, and other peers may request it.
             _memory.TryHold(Envelope.FromWire(Envelope.Seal(computed).Bytes), computed, now, out _);
             output?.Signal(PartReceived.Of(computed));
         }
@@ -115,7 +115,7 @@ internal sealed class PartialMessages
         return null;
     }
 
-    /// <summary>Asks for late chunks, and gives up messages whose chunks nobody keeps any more.</summary>
+    /// <summary>Requests late chunks, and drops messages whose chunks have expired on all peers.</summary>
     public void Advance(Turn turn)
     {
         if (turn.Now < NextDeadline)
@@ -138,7 +138,7 @@ internal sealed class PartialMessages
         }
     }
 
-    /// <summary>The time at which chunks are asked for, or at which nobody keeps them any more.</summary>
+    /// <summary>The time of the next request or of the message's expiry, whichever is earlier.</summary>
     private Instant DueAt(PartialMessage message) => Instant.Min(message.AskAt, message.LatestAt + _memory.Keeps);
 
     private static TimeSpan Pause(PartialMessage message, TimeSpan least) => Longer(LateShare * (message.LatestAt - message.FirstAt), least);
@@ -181,7 +181,7 @@ internal sealed class PartialMessages
         return nearest;
     }
 
-    /// <summary>Gives up the oldest messages if there are too many. One origin cannot use more than half of the room.</summary>
+    /// <summary>Evicts the oldest messages until a new one fits. One origin cannot use more than half of the capacity.</summary>
     private void MakeRoom(int length, in PeerId origin, Instant now, IPeerOutput? output)
     {
         while (_messages!.Count >= MaxMessages || (_bytes > 0 && _bytes + length > _maxBytes))

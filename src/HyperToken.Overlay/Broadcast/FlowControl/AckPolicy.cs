@@ -2,18 +2,20 @@ using HyperToken.Overlay.Broadcast.Packs;
 
 namespace HyperToken.Overlay.Broadcast;
 
-/// <summary>How long acknowledgements may wait for other frames in a cluster, where each costs as much as a message.</summary>
+/// <summary>
+/// The limits for delayed acknowledgements. In a cluster they wait for other frames, because one sent alone costs as much as a message.
+/// </summary>
 internal static class AckPolicy
 {
-    /// <summary>The number of acknowledgements that may wait together. It is less than an origin's first window.</summary>
+    /// <summary>The maximum number of delayed acknowledgements. It is less than a publisher's initial window.</summary>
     public const int MaxDelayed = 12;
 
-    /// <summary>Less than half of the shortest time for which a sender waits by default.</summary>
+    /// <summary>Less than half of a sender's minimum time-out with default settings.</summary>
     public static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(40);
 
-    /// <summary>After this long without an acknowledgement a link is quiet, and the next one leaves at once.</summary>
+    /// <summary>After this long without an acknowledgement a link is idle, and the next acknowledgement is sent at once.</summary>
     public static readonly TimeSpan BusyFor = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Whether publishers with these limits can go on while acknowledgements wait.</summary>
+    /// <summary>Whether a publisher with these limits can continue while acknowledgements are delayed.</summary>
     public static bool Suits(PublishSettings publish) => publish.MaxUnacknowledged > MaxDelayed * Pack.MaxMessages;
 }

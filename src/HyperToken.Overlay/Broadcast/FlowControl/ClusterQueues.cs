@@ -3,9 +3,9 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Overlay.Broadcast;
 
 /// <summary>
-/// Tells whether a cluster is overloaded, by how late the broadcasts of other members arrive. Links cannot tell, because Akka.Remote
-/// accepts everything at once, and neither can acknowledgements, which wait on purpose. As in CoDel (RFC 8289), a queue counts only if no
-/// packet of a whole interval was on time, so a burst or a pause of the process does not.
+/// Detects an overloaded cluster from the queueing delay of other members' broadcasts. Links do not show overload, because Akka.Remote has
+/// no back-pressure. Neither do acknowledgements, which are delayed on purpose. As in CoDel (RFC 8289), a queue counts only if every packet
+/// of an interval was late, so a burst or a pause of the process is ignored.
 /// </summary>
 internal sealed class ClusterQueues
 {
@@ -14,16 +14,16 @@ internal sealed class ClusterQueues
     /// <summary>Fewer packets say nothing about a queue.</summary>
     private const int MinArrivals = 8;
 
-    /// <summary>With this many messages, the packet is only a small part of a pack's cost.</summary>
+    /// <summary>From this many messages on, the overhead of the packet is only a small part of a pack's cost.</summary>
     private const int EnoughMessages = 8;
 
     private static readonly TimeSpan OnTime = TimeSpan.FromMilliseconds(2);
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Longer packs empty the queues, which would fill again at once without them.</summary>
+    /// <summary>How long an overload stays in effect. Longer packs drain the queues, but short packs would refill them at once.</summary>
     private static readonly TimeSpan OverloadLasts = TimeSpan.FromSeconds(1);
 
-    /// <summary>Clocks drift, so the fastest way is measured again after this time.</summary>
+    /// <summary>Clocks drift, so the minimum delay is measured again after this time.</summary>
     private static readonly TimeSpan FastestLasts = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<PeerId, (long Lead, Instant At)> _fastest = [];
@@ -31,12 +31,12 @@ internal sealed class ClusterQueues
     private (TimeSpan Delay, Instant Until) _overload;
 
     /// <summary>
-    /// Returns how long a pack waits after the last one. While packets stand in queues, more short ones would only add to them.
+    /// Returns how long a pack waits after the previous pack. During an overload, more short packets would only lengthen the queues.
     /// </summary>
     public TimeSpan PauseFor(SendBuffer buffer) =>
         buffer.Count < EnoughMessages && buffer.LastLeftAt < _overload.Until ? _overload.Delay : TimeSpan.Zero;
 
-    /// <summary>Notes a new broadcast that has come straight from its origin.</summary>
+    /// <summary>Records a new broadcast that arrived directly from its origin.</summary>
     public void OnArrived(EnvelopeBody message, Instant now)
     {
         var delay = DelayOf(message, now);

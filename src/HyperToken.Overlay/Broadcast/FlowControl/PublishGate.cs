@@ -79,15 +79,15 @@ public enum PublishVerdict
     /// <summary>It waits in the gate.</summary>
     Wait,
 
-    /// <summary>Refuse it, because too many messages are waiting.</summary>
+    /// <summary>Reject it, because too many messages are waiting.</summary>
     Busy,
 }
 
 /// <summary>The load that a peer's own messages put on its links.</summary>
-/// <param name="Links">The number of open links that the last own message was sent over.</param>
+/// <param name="Links">The number of open links over which the peer sent its last message.</param>
 /// <param name="FullLinks">The number of these links with a full queue.</param>
 /// <param name="Unacknowledged">
-/// The number of own messages that are not fully acknowledged. It is 0 for plans without acknowledgements.
+/// The number of the peer's messages that are not fully acknowledged. It is 0 for plans without acknowledgements.
 /// </param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct FanOutLoad(int Links, int FullLinks, int Unacknowledged = 0)

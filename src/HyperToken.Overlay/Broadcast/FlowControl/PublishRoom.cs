@@ -1,6 +1,6 @@
 namespace HyperToken.Overlay.Broadcast;
 
-/// <summary>How much more a peer accepts of its own broadcasts now. The last message may be longer than the bytes that are left.</summary>
+/// <summary>A peer's remaining capacity for its own broadcasts. The last message may exceed the remaining bytes.</summary>
 internal readonly record struct PublishRoom(int Messages, int Bytes)
 {
     public static PublishRoom None => default;

@@ -1,30 +1,26 @@
 namespace HyperToken.Overlay.Broadcast;
 
 /// <summary>
-/// Limits how many of a peer's own messages are under way, by how long acknowledgements take. A busy network answers late. Then the
-/// window shrinks and the publisher waits, as with TCP. Otherwise messages would pile up at peers that cannot keep up, and late answers
-/// would be mistaken for lost ones.
+/// A congestion window for a peer's own messages, driven by the delay of acknowledgements. In a busy network the window shrinks and the
+/// publisher waits, as with TCP. Otherwise messages would pile up at slow peers, and late acknowledgements would be mistaken for losses.
 /// </summary>
 internal sealed class PublishWindow
 {
     private const int UsualFirst = 16;
 
-    /// <summary>
-    /// With fewer, answers of a busy network would not come sooner: links carry several messages at once at nearly the cost of one.
-    /// </summary>
+    /// <summary>A smaller window would not speed up a busy network: a link carries several messages at nearly the cost of one.</summary>
     private const int Smallest = 4;
 
     private const int UsualLargest = 1 << 20;
 
-    /// <summary>The delay beyond the shortest one at which the window stops doubling.</summary>
+    /// <summary>Slow start ends when a delay exceeds the minimum delay by this much.</summary>
     private static readonly TimeSpan StartSlack = TimeSpan.FromMilliseconds(62.5);
 
-    /// <summary>A shortest delay above this one was measured in a network that was busy already.</summary>
+    /// <summary>The upper limit of the minimum delay. A higher value was measured in a network that was already busy.</summary>
     private static readonly TimeSpan LongestIdle = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// The time after which late answers mean a longer way and not a busy network, if all of them are late although the window is as small
-    /// as can be.
+    /// If all acknowledgements are late for this long at the minimum window size, the cause is a slower path and not congestion.
     /// </summary>
     private static readonly TimeSpan Doubt = TimeSpan.FromSeconds(10);
 
@@ -36,7 +32,7 @@ internal sealed class PublishWindow
     private Instant _lateSince = Instant.Never;
     private TimeSpan _shortestLate;
 
-    /// <param name="first">The size at first, at least 4.</param>
+    /// <param name="first">The initial size, at least 4.</param>
     /// <param name="largest">The maximum size.</param>
     public PublishWindow(int first = UsualFirst, int largest = UsualLargest)
     {
@@ -45,18 +41,20 @@ internal sealed class PublishWindow
     }
 
     /// <summary>
-    /// The delay beyond the shortest one at which acknowledgements count as late. A quarter of a second is normal on a busy machine,
-    /// and a smaller window would not shorten it.
+    /// An acknowledgement is late if it exceeds the minimum delay by this much. A quarter of a second is normal on a busy machine, and a
+    /// smaller window would not shorten it.
     /// </summary>
     public TimeSpan Slack { private get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>The number of own messages that may be under way.</summary>
+    /// <summary>The number of messages that may be in flight.</summary>
     public int Size => (int)_size;
 
-    /// <summary>Records that an own message was acknowledged.</summary>
+    /// <summary>Records that a message of this peer was acknowledged.</summary>
     /// <param name="publishedAt">The time at which it was published.</param>
     /// <param name="now">The current time.</param>
-    /// <param name="underWay">The number of own messages under way, this one included. The window grows only while it is needed.</param>
+    /// <param name="underWay">
+    /// The number of messages in flight, including this one. The window grows only while more than half of it is used.
+    /// </param>
     public void Acknowledged(Instant publishedAt, Instant now, int underWay)
     {
         var delay = now - publishedAt;
@@ -67,13 +65,13 @@ internal sealed class PublishWindow
         {
             _lateSince = Instant.Never;
 
-            // As in TCP: double with every round trip until answers take longer, then grow by one.
+            // As in TCP: double with every round trip until the delay rises, then grow by one.
             if (2 * underWay > Size)
                 _size = Math.Min(_largest, _size + (_isStarting ? 1 : 1 / _size));
         }
         else if (publishedAt >= _shrunkAt)
         {
-            // Once for each round trip: messages from before were sent with the larger window.
+            // Shrink once per round trip: earlier messages were sent with the larger window.
             _size = Math.Max(Smallest, _size * Math.Max(0.5, longest / delay));
             _shrunkAt = now;
         }
@@ -82,7 +80,7 @@ internal sealed class PublishWindow
             Doubted(delay, now);
     }
 
-    /// <summary>Takes the shortest of the late answers for the way's own delay once none has been prompt for long enough.</summary>
+    /// <summary>Adopts the shortest late delay as the new minimum once all acknowledgements have been late for long enough.</summary>
     private void Doubted(TimeSpan delay, Instant now)
     {
         if (_lateSince == Instant.Never)

@@ -3,20 +3,22 @@ using HyperToken.Overlay.Broadcast.Packs;
 namespace HyperToken.Overlay.Broadcast;
 
 /// <summary>
-/// The broadcasts that this peer has numbered and not sent yet. When the links have room, the oldest leave as one pack. So packs
+/// The broadcasts that this peer has numbered and not sent yet. When the links have capacity, the oldest are sent as one pack. So packs
 /// grow with the load.
 /// </summary>
 internal sealed class SendBuffer
 {
-    /// <summary>Enough to keep a publisher going between two turns of its peer. A crash of the process loses what is here.</summary>
+    /// <summary>
+    /// Enough to keep a publisher going between two turns of its peer. A crash of the process loses the buffered messages.
+    /// </summary>
     public static readonly PublishRoom Capacity = new(Messages: 16 * Pack.MaxMessages, Bytes: 256 << 10);
 
     /// <summary>
-    /// The time after one pack at which the next leaves without an acknowledgement, so that a long way adds no round trip.
+    /// How long a pack waits for the previous pack's acknowledgement. The limit keeps a slow path from adding a whole round trip.
     /// </summary>
     public static readonly TimeSpan AckWait = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>A pack waits longer while the network is late, but never longer than this.</summary>
+    /// <summary>The maximum time that a pack waits while the network is congested.</summary>
     public static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(100);
 
     private readonly Queue<EnvelopeBody> _messages = [];
@@ -31,8 +33,8 @@ internal sealed class SendBuffer
     public Instant LastLeftAt { get; private set; }
 
     /// <summary>
-    /// How many callers waited for the log file when the last pack left. A commit wakes them together, so the next pack waits for that
-    /// many messages, and they share the next commit too.
+    /// The number of callers that were waiting for the log file when the last pack was sent. A commit wakes them together, so the next pack
+    /// waits for that many messages, and they share the next commit too.
     /// </summary>
     public int CommitGroup { get; set; }
 
@@ -44,14 +46,14 @@ internal sealed class SendBuffer
         Bytes += message.Payload.Length;
     }
 
-    /// <summary>Returns the time from which the next pack may leave. Unless it is full, it waits for the longer of two times.</summary>
+    /// <summary>Returns the earliest time to send the next pack. A pack that is not full waits for the longer of the two delays.</summary>
     public Instant DueAt(TimeSpan linger, TimeSpan pause)
     {
         var wait = linger > pause ? linger : pause;
         return wait == TimeSpan.Zero || IsNextPackFull ? Instant.Zero : LastLeftAt + wait;
     }
 
-    /// <summary>Removes and returns the messages of the next pack, or one that is too long for a pack.</summary>
+    /// <summary>Removes and returns the messages of the next pack, or a single message that is too long for a pack.</summary>
     public EnvelopeBody[] Take(Instant now)
     {
         var pack = new EnvelopeBody[CountOfNextPack()];

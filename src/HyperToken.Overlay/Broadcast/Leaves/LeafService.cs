@@ -41,8 +41,8 @@ internal sealed class LeafService
             sent++;
         }
 
-        // Chunks may take seconds to a slow leaf. It would ask its standby supernodes for chunks that are on their way, and it notices
-        // by itself which ones are missing.
+        // Do not announce chunks. They may take seconds to reach a slow leaf, which would then request chunks that are still in flight. A
+        // leaf detects missing chunks by itself.
         if (held.IsChunk)
             return sent;
 
@@ -73,7 +73,7 @@ internal sealed class LeafService
         turn.Send(leaf, PayloadOf(held, turn.Now));
     }
 
-    /// <summary>A message that is no longer new reached this supernode by repair, and goes to its leaves the same way.</summary>
+    /// <summary>An old message must have reached this supernode by repair, so the leaves get it with a repair header too.</summary>
     private static BroadcastFrame PayloadOf(HeldMessage held, Instant now) => held.AgeAt(now) >= OldFrom
         ? new(held.ForRepair(now), held.Envelope)
         : new(new HopHeader(held.Id, BroadcastPlan.Supernode, TimeToLive: 0, (byte)Math.Min(byte.MaxValue, held.Hops + 1)), held.Envelope);

@@ -53,8 +53,8 @@ internal sealed class LeafUplink
     public int Count { get; private set; }
 
     /// <summary>
-    /// The number of messages that a supernode is expected to acknowledge. After two silent ones this leaf is probably cut off, so its next
-    /// message need not wait. It does not wait for chunks of large messages either.
+    /// The number of messages that a supernode is expected to acknowledge. A message stops counting after two time-outs: the leaf is then
+    /// probably disconnected, so its next message need not wait. Chunks of large messages do not count either.
     /// </summary>
     public int UnderWay => _waiting.Count(handed => handed is { To: not null, IsHandedIn: false, Tries: <= 2, Held.IsChunk: false });
 
@@ -91,7 +91,7 @@ internal sealed class LeafUplink
         if (!handed.IsHandedIn && !handed.Held.IsChunk)
             _window.Acknowledged(handed.Held.ReceivedAt, turn.Now, UnderWay);
 
-        // Measure only if this supernode was asked once. Otherwise it is unclear which copy it acknowledges.
+        // Measure the round trip only if this supernode got one copy. Otherwise it is unclear which copy it acknowledges.
         if (handed.AskedAt(from) is { } askedAt)
             _timeouts.Measured(from, turn.Now - askedAt, turn.Neighbours.Table, turn.Now);
 
@@ -126,7 +126,7 @@ internal sealed class LeafUplink
         }
     }
 
-    /// <summary>Hands another supernode the messages that one has not acknowledged before its goodbye.</summary>
+    /// <summary>Resends the unacknowledged messages of a departed supernode to another supernode.</summary>
     public void OnSupernodeLeft(Contact supernode, Turn turn)
     {
         foreach (var handed in _waiting)
@@ -146,8 +146,7 @@ internal sealed class LeafUplink
     /// <returns>The messages, each with the time left for reporting how many peers it reached.</returns>
     public IReadOnlyList<(HeldMessage Held, TimeSpan? ReachLimit)> TakeAll(Instant now)
     {
-        // Reset the deadline even if no message is waiting. One that belongs to an acknowledged message would otherwise stay due
-        // forever.
+        // Reset the deadline even if no message is pending. The deadline of an acknowledged message would otherwise stay due forever.
         NextDeadline = Instant.Never;
         if (_waiting.Count == 0)
             return [];
@@ -158,7 +157,7 @@ internal sealed class LeafUplink
         return taken;
     }
 
-    /// <summary>Sends messages again that are due.</summary>
+    /// <summary>Resends the messages that have timed out.</summary>
     public void Advance(Turn turn)
     {
         if (NextDeadline > turn.Now)
@@ -203,7 +202,7 @@ internal sealed class LeafUplink
         _chunks.OnHandedOver(handed.Held, now);
     }
 
-    /// <summary>Returns until when a chunk may still wait behind others for this peer's own connection.</summary>
+    /// <summary>Returns the extended deadline of a chunk that may be queued behind other chunks on this peer's connection.</summary>
     private Instant WaitsForConnection(Handed handed, PeerNeighbours neighbours) =>
         handed is { To: { } to, Held.IsChunk: true } ? _timeouts.DueAtOfChunk(handed.LastAskedAt, to, neighbours) : Instant.Zero;
 
@@ -272,7 +271,7 @@ internal sealed class LeafUplink
 
         public void Asks(Contact supernode, Instant now) => _asked.Add((supernode.Id, now));
 
-        /// <summary>The time at which a supernode was asked, or null unless it was asked exactly once.</summary>
+        /// <summary>The time at which the message was sent to a supernode, or null unless it was sent there exactly once.</summary>
         public Instant? AskedAt(Contact supernode)
         {
             var first = _asked.FindIndex(asked => asked.Supernode == supernode.Id);

@@ -10,7 +10,7 @@ internal sealed class EarlierRuns
 
     public int Count { get; private set; }
 
-    /// <summary>The number up to which everything is refused, or 0 if no gap was given up.</summary>
+    /// <summary>Sequence numbers up to this one are rejected. It is 0 if no gap was abandoned.</summary>
     public ulong Floor { get; private set; }
 
     /// <summary>The highest sequence number at <see cref="MarkedAt"/>, or 0 before the first mark.</summary>
@@ -76,8 +76,8 @@ internal sealed class EarlierRuns
     }
 
     /// <summary>
-    /// Returns the first gap at or after a number. <paramref name="end"/> limits the last gap. If there is none, the result
-    /// starts after its end.
+    /// Returns the first gap at or after a sequence number. <paramref name="end"/> limits the last gap. If there is no gap, the result is
+    /// empty: its first number exceeds its last.
     /// </summary>
     public (ulong First, ulong Last) NextMissing(ulong from, ulong end)
     {

@@ -35,7 +35,10 @@ public sealed class HeldMessage
     public Instant ReceivedAt { get; }
 
     /// <summary>Whether the message is whole, a part of a large one, or a copy of one.</summary>
-    /// <remarks>A message that begins as <see cref="MessageForm.Whole"/> stays one for all contacts: its ring entry says so.</remarks>
+    /// <remarks>
+    /// The form <see cref="MessageForm.Whole"/> must be final, because <see cref="RingEntry"/> caches that all contacts may get the
+    /// message.
+    /// </remarks>
     internal MessageForm Form { get; private set; }
 
     /// <summary>The age on arrival in tenths of a second.</summary>
@@ -58,10 +61,10 @@ public sealed class HeldMessage
     /// <summary>Whether the envelope has whole messages that applications and logs may get.</summary>
     internal bool IsWhole => Form is MessageForm.Whole or MessageForm.Unchecked or MessageForm.Unsigned or MessageForm.OwnUnsigned;
 
-    /// <summary>The id under which the application knows the message: that of the whole one, if this is a chunk.</summary>
+    /// <summary>The id under which the application knows the message. For a chunk, it is the id of the whole message.</summary>
     internal MessageId WholeId => IsChunk && Envelope.TryOpen(out var chunk) ? chunk.WholeId : Id;
 
-    /// <summary>The abilities that a contact needs to forward the message along a tree.</summary>
+    /// <summary>The capabilities that a contact needs to forward the message along a tree.</summary>
     internal PlanSet Needs => Form switch
     {
         MessageForm.Chunk => PlanSet.Tree | PlanSet.Chunks,
@@ -84,14 +87,14 @@ public sealed class HeldMessage
     /// <summary>Tree plan: the state of forwarding, or null if nothing is left to do.</summary>
     internal object? Work { get; set; }
 
-    /// <summary>Keeps the bytes in a <see cref="MessageArchive"/> until somebody reads <see cref="Envelope"/>.</summary>
+    /// <summary>Moves the bytes into a <see cref="MessageArchive"/>, where they stay until <see cref="Envelope"/> is read.</summary>
     internal void MoveTo(Memory<byte> place)
     {
         _envelope.Bytes.CopyTo(place);
         _envelope = _envelope.In(place, isArchived: true);
     }
 
-    /// <summary>Keeps only the encoded bytes, where they are.</summary>
+    /// <summary>Drops the decoded content, and leaves the encoded bytes in place.</summary>
     internal void DropContent() => _envelope = _envelope.WithoutContent();
 
     /// <summary>Takes the bytes out of the archive, if they are there.</summary>
@@ -104,20 +107,20 @@ public sealed class HeldMessage
     /// <summary>Records that this peer publishes the message without a signature.</summary>
     internal void PostponeSignature() => Form = MessageForm.OwnUnsigned;
 
-    /// <summary>
-    /// Adds the signature that this peer has left out. The envelope is a new one, because links may be reading the old one.
-    /// </summary>
+    /// <summary>Adds the postponed signature. This replaces the envelope, because links may be reading the old one.</summary>
     internal void Sign(MessageSigner signer) =>
         (_envelope, Form) = (_envelope.In(signer.SignLate(Envelope).Bytes, isArchived: false), MessageForm.Whole);
 
-    /// <summary>Gives its place in the archive up. It keeps a copy only if it is still being forwarded.</summary>
+    /// <summary>
+    /// Releases the message's space in the archive. The bytes are copied out only if the message is still being forwarded.
+    /// </summary>
     internal void LeaveArchive()
     {
         if (_envelope.IsArchived)
             _envelope = Work is null ? _envelope.In(default, isArchived: false) : Restore();
     }
 
-    /// <summary>Whether a contact gets the message. A large one goes to it either in chunks or whole.</summary>
+    /// <summary>Whether a contact may get the message in this form. A contact gets a large message either in chunks or whole.</summary>
     internal bool IsFor(Recipient contact) => Form switch
     {
         MessageForm.Unsigned => contact.TakesUnsigned,
@@ -155,29 +158,31 @@ internal enum MessageForm : byte
     /// <summary>The message travels whole.</summary>
     Whole = 0,
 
-    /// <summary>It is a chunk of a large message.</summary>
+    /// <summary>A chunk of a large message.</summary>
     Chunk,
 
-    /// <summary>It is a large message that came in chunks, kept whole for peers that take no chunks.</summary>
+    /// <summary>A reassembled large message, kept for peers without chunk support.</summary>
     Copy,
 
-    /// <summary>It is a parity chunk of a large message.</summary>
+    /// <summary>A parity chunk of a large message.</summary>
     Parity,
 
-    /// <summary>It came whole from its origin over a trusted link. Its signature has to be checked before another peer gets it.</summary>
+    /// <summary>
+    /// A whole message received from its origin over a trusted link. Its signature must be verified before it is forwarded.
+    /// </summary>
     Unchecked,
 
-    /// <summary>That check has failed. Others would take this peer for the forger, so they do not get it.</summary>
+    /// <summary>A message whose postponed verification failed. It is never forwarded, because receivers would blame this peer.</summary>
     Forged,
 
-    /// <summary>It came whole from a member of a closed cluster, without a signature. Only other members get it from this peer.</summary>
+    /// <summary>A whole, unsigned message from a member of a closed cluster. This peer forwards it only to other members.</summary>
     Unsigned,
 
-    /// <summary>This peer has published it without a signature, and signs it if somebody outside its closed cluster asks.</summary>
+    /// <summary>An unsigned message of this peer. It is signed when a peer outside the closed cluster requests it.</summary>
     OwnUnsigned,
 }
 
-/// <summary>The forms of messages that a contact takes.</summary>
+/// <summary>The forms of messages that a contact accepts.</summary>
 internal readonly record struct Recipient(PlanSet Plans, bool TakesUnsigned)
 {
     public static implicit operator Recipient(PlanSet plans) => new(plans, TakesUnsigned: false);

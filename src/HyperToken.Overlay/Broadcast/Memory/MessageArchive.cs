@@ -1,12 +1,12 @@
 namespace HyperToken.Overlay.Broadcast.Repair;
 
 /// <summary>
-/// Moves the bytes of a busy peer's older messages into blocks that it uses again and again. Left on the heap, each envelope would be
-/// copied twice by the garbage collector, and would lie there dead until the next full collection: that doubles a peer's memory.
+/// Moves the bytes of a busy peer's older messages into reusable blocks. Otherwise the garbage collector would copy each envelope twice and
+/// free it only in the next full collection, which doubles a peer's memory.
 /// </summary>
 internal sealed class MessageArchive(MessageRing window)
 {
-    /// <summary>The newest messages stay where they are, because they may have to be sent again. A quiet peer has no others.</summary>
+    /// <summary>The newest messages are not archived, because they may have to be resent. A quiet peer never exceeds this limit.</summary>
     private const int YoungBytes = 2 << 20;
 
     private const int BlockBytes = 1 << 20;
@@ -20,7 +20,7 @@ internal sealed class MessageArchive(MessageRing window)
     private Block? _last;
     private byte[]? _spare;
 
-    /// <summary>The place of the oldest young message, counted from the first that was ever in the window.</summary>
+    /// <summary>The position of the oldest young message, counted from the first message that was ever in the window.</summary>
     private long _firstYoung;
 
     private long _youngBytes;
@@ -42,7 +42,7 @@ internal sealed class MessageArchive(MessageRing window)
     }
 
     /// <summary>Archives the messages that are no longer young.</summary>
-    /// <param name="areShared">Whether a log holds on to their bytes, so that moving them would double them.</param>
+    /// <param name="areShared">Whether a log also references the bytes, so that moving them would duplicate them.</param>
     public void Advance(bool areShared)
     {
         while (_youngBytes > YoungBytes && _firstYoung < window.Gone + window.Count)
@@ -74,7 +74,7 @@ internal sealed class MessageArchive(MessageRing window)
 
         public int Used { get; set; }
 
-        /// <summary>The place after that of its last message.</summary>
+        /// <summary>The position after the block's last message.</summary>
         public long End { get; set; }
     }
 }

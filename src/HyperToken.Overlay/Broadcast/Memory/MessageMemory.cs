@@ -15,14 +15,14 @@ namespace HyperToken.Overlay.Broadcast.Repair;
 public sealed class MessageMemory
 {
     /// <summary>
-    /// The number of envelopes to keep in a flood: more than 20,000 of them a second. The others would be gone after a few seconds too, and
-    /// keeping them for so long slows the peer down.
+    /// The number of envelopes to keep in a flood of more than 20,000 a second. Older envelopes would be evicted within seconds anyway, and
+    /// keeping them until then slows the peer down.
     /// </summary>
     private const int MaxInFlood = 10_000;
 
     /// <summary>
-    /// Frames tell the age in whole seconds, rounded up, so the message may be younger by this. Otherwise it would seem older with each peer that
-    /// passes it on, and peers that have just started would take it for one from before their time.
+    /// Frames round the age up to whole seconds, so this much is subtracted. Otherwise a message would seem older with every hop, and a
+    /// peer that has just started would conclude that the message predates its start.
     /// </summary>
     private static readonly TimeSpan AgeResolution = TimeSpan.FromSeconds(1);
 
@@ -75,16 +75,18 @@ public sealed class MessageMemory
         set => _counters = value;
     }
 
-    /// <summary>Checks who wrote the messages of others, or null if nobody signs. It belongs to that peer, too.</summary>
+    /// <summary>Verifies the signatures of received messages, or null if peers do not sign. It belongs to the current peer.</summary>
     internal SignatureChecks? Signatures { get; set; }
 
     /// <inheritdoc cref="SignatureChecks.Cluster"/>
     internal ClosedCluster? Cluster => Signatures?.Cluster;
 
-    /// <summary>The peer's own messages that have not left yet, or null before the first. They are here to outlive a crash of the peer.</summary>
+    /// <summary>
+    /// The peer's own unsent messages, or null before it first publishes. They are stored here to outlive a crash of the peer.
+    /// </summary>
     internal SendBuffer? Unsent { get; set; }
 
-    /// <summary>Collects each newly kept message for the peer's log, or null while that does not run.</summary>
+    /// <summary>Collects each newly kept message for the peer's log, or null while the log is not running.</summary>
     internal List<HeldMessage>? Fresh { get; set; }
 
     /// <summary>The remembered streams.</summary>
@@ -109,14 +111,13 @@ public sealed class MessageMemory
     internal MessageRing Window => _window;
 
     /// <summary>
-    /// Records when the peer was started. When it has joined, it asks for what was published since then. Without this call, the peer starts
-    /// when it first joins a network. Only the first call counts.
+    /// Records when the peer was started. After joining, the peer requests the messages published since then. Without this call, the start
+    /// is the time of the first join. Only the first call counts.
     /// </summary>
     public void Begin(Instant now) => StartedAt ??= now;
 
     /// <summary>
-    /// Returns copies of the kept messages, in the order in which they arrived. Large ones are put together. Another thread may
-    /// read them.
+    /// Returns copies of the kept messages in order of arrival, with large messages reassembled. Another thread may read the copies.
     /// </summary>
     public IReadOnlyList<Envelope> Recent() =>
     [
@@ -124,7 +125,9 @@ public sealed class MessageMemory
             envelope.IsPack ? envelope.OpenAll().Select(message => Envelope.Seal(message with { Proof = null })) : [envelope]),
     ];
 
-    /// <summary>The same without decoding packs. They can hold millions of short messages, so it returns only the newest.</summary>
+    /// <summary>
+    /// Like <see cref="Recent"/>, but does not decode packs. Packs can hold millions of short messages, so only the newest are returned.
+    /// </summary>
     internal List<Envelope> RecentInPacks()
     {
         var first = 0;
@@ -166,7 +169,9 @@ public sealed class MessageMemory
         return TryHold(envelope, [body], now, out held, toldAge);
     }
 
-    /// <summary>The same for a pack. Its first message decides for all, so call <see cref="HasPartOf"/> before.</summary>
+    /// <summary>
+    /// Keeps a pack if it is new. The verdict on its first message applies to all, so call <see cref="HasPartOf"/> first.
+    /// </summary>
     internal MemoryVerdict TryHold(Envelope envelope, ReadOnlySpan<EnvelopeBody> messages, Instant now, out HeldMessage? held,
         TimeSpan toldAge = default, MessageForm? form = null)
     {
@@ -188,17 +193,17 @@ public sealed class MessageMemory
         return verdict;
     }
 
-    /// <summary>Whether some messages of a pack are missing and others are not, as when a peer that knows no packs has sent a few of them.</summary>
+    /// <summary>Whether only some messages of a pack have arrived, for example singly from a peer without pack support.</summary>
     internal bool HasPartOf(Envelope pack) =>
         TryNextMissing(pack.Stream, pack.Range.First, pack.Range.Last, onlyLater: false, out var missing) && missing != pack.Range;
 
-    /// <summary>Whether a message is the last of a pack, whose id it shares, and has come without all the others.</summary>
+    /// <summary>Whether a message is the last of a pack, whose id it shares, and other messages of that pack are missing.</summary>
     internal bool LacksRestOfPack(HeldMessage held) =>
         EnvelopeCodec.TrySplit(held.Envelope.Bytes, out _, out var proof)
         && proof is { Index: > 0 } && proof.Index == proof.Count - 1 && (ulong)proof.Index < held.Sequence
         && TryNextMissing(held.Stream, held.Sequence - (ulong)proof.Index, held.Sequence, onlyLater: false, out _);
 
-    /// <summary>Keeps new messages of this peer. Their stream gets a place even if those of others have taken all.</summary>
+    /// <summary>Keeps new messages of this peer. Their stream is added even if the stream table is full.</summary>
     internal HeldMessage HoldOwn(Envelope envelope, ReadOnlySpan<EnvelopeBody> messages, Instant now)
     {
         if (TryHold(envelope, messages, now, out var held) == MemoryVerdict.NoRoom)
@@ -212,7 +217,7 @@ public sealed class MessageMemory
         return held!;
     }
 
-    /// <summary>Whether other peers may get a kept message. This checks or makes its signature if that was postponed.</summary>
+    /// <summary>Whether a kept message may be forwarded. This verifies or creates its signature if that was postponed.</summary>
     internal bool MayPassOn(HeldMessage held)
     {
         if (held.Form == MessageForm.Unchecked)
@@ -240,7 +245,7 @@ public sealed class MessageMemory
     /// <summary>Records that a large message has arrived in chunks.</summary>
     /// <param name="whole">The message.</param>
     /// <param name="now">The current time.</param>
-    /// <param name="copy">The message itself, if it is to be kept for peers that take no chunks, or null.</param>
+    /// <param name="copy">The whole envelope, if it is to be kept for peers without chunk support, or null.</param>
     internal MemoryVerdict TryComplete(EnvelopeBody whole, Instant now, Envelope? copy)
     {
         var verdict = Admit(StreamId.Of(whole.Origin, whole.Incarnation), whole, CoarseTime.Of(now));
@@ -253,7 +258,7 @@ public sealed class MessageMemory
     /// <summary>Whether any message of a stream was received.</summary>
     internal bool Knows(in StreamId stream) => _streams.Find(stream) >= 0;
 
-    /// <summary>Whether a message was received. Those from long ago may be forgotten.</summary>
+    /// <summary>Whether a message was received. Very old messages may have been forgotten.</summary>
     internal bool Has(in StreamId stream, ulong sequence) =>
         _streams.Find(stream) is var place && place >= 0 && _streams[place].Received.Contains(sequence);
 
@@ -313,8 +318,8 @@ public sealed class MessageMemory
     }
 
     /// <summary>
-    /// Ends the requests for messages that have arrived, and returns their age by the digest that listed them. With it, a repaired
-    /// message expires at the same time everywhere, and cannot circulate forever between peers that repair each other.
+    /// Completes the requests for messages that have arrived, and returns their age according to the digest that listed them. With this
+    /// age, a repaired message expires at the same time everywhere, and cannot circulate forever between peers that repair each other.
     /// </summary>
     private TimeSpan EndRequests(in StreamId stream, ReadOnlySpan<EnvelopeBody> messages, Instant now)
     {
@@ -395,6 +400,6 @@ public enum MemoryVerdict
     /// <summary>The message is so old that duplicates can no longer be detected. It must not be delivered.</summary>
     TooOld,
 
-    /// <summary>The memory has no room for another stream. Its messages are refused, because duplicates could not be detected.</summary>
+    /// <summary>The stream table is full. Messages of a new stream are rejected, because duplicates could not be detected.</summary>
     NoRoom,
 }

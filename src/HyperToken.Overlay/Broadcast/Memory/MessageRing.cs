@@ -21,7 +21,7 @@ internal sealed class MessageRing
 
     public int Count { get; private set; }
 
-    /// <summary>The number of messages removed so far. Positions that outlive a removal are counted from here.</summary>
+    /// <summary>The number of messages removed so far. Adding it to an index gives a position that stays valid after removals.</summary>
     public long Gone { get; private set; }
 
     /// <summary>Returns a message by its position, where 0 is the oldest.</summary>
@@ -133,12 +133,10 @@ internal sealed class MessageRing
     private int Distance(int from, int to) => (to - from) & (_table.Length - 1);
 }
 
-/// <summary>The neighbours that are being sent a digest of the whole window, or were lately.</summary>
+/// <summary>The neighbours that are receiving a digest of the whole window, or have recently received one.</summary>
 internal sealed class WindowReaders
 {
-    /// <summary>
-    /// As many leaves as may turn to one supernode at once. Beyond it, the neighbour that was started first is forgotten.
-    /// </summary>
+    /// <summary>Enough for all leaves that may switch to one supernode at once. Beyond it, the oldest reader is evicted.</summary>
     private const int Most = 512;
 
     private readonly OrderedDictionary<PeerId, WindowReader> _readers = [];
@@ -158,7 +156,7 @@ internal sealed class WindowReaders
     }
 }
 
-/// <summary>How much of the window one neighbour has been told about.</summary>
+/// <summary>How much of the window the digests for one neighbour have covered.</summary>
 internal sealed class WindowReader
 {
     public WindowReader(Contact contact, Instant now)
@@ -174,6 +172,6 @@ internal sealed class WindowReader
     /// <summary>The number of messages covered, counted from the first message that was ever in the window.</summary>
     public long Listed { get; set; }
 
-    /// <summary>Whether the neighbour has been told about the whole window.</summary>
+    /// <summary>Whether the digests have covered the whole window.</summary>
     public bool IsDone { get; set; }
 }

@@ -3,8 +3,8 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast.Repair;
 
 /// <summary>
-/// A kept message with all that a digest says about it, noted once when it arrives. A peer goes through its latest messages several
-/// times a second, and reading the messages themselves would cost cache misses for each.
+/// A kept message with a copy of the fields that digests need. A peer scans its latest messages several times a second, and reading each
+/// message itself would cost cache misses.
 /// </summary>
 internal readonly struct RingEntry(HeldMessage message)
 {

@@ -16,7 +16,7 @@ internal struct SequenceSet
     /// <summary>The highest number, or 0 if the set is empty.</summary>
     public ulong Last { get; private set; }
 
-    /// <summary>The number up to which everything is refused, because gaps there were given up. 0 if none was.</summary>
+    /// <summary>Sequence numbers up to this one are rejected, because their gaps were abandoned. It is 0 if no gap was abandoned.</summary>
     public readonly ulong Floor => _earlier?.Floor ?? 0;
 
     /// <summary>The number of gaps between the lowest and the highest number.</summary>
@@ -43,7 +43,7 @@ internal struct SequenceSet
         return true;
     }
 
-    /// <summary>Gives up the oldest gap.</summary>
+    /// <summary>Abandons the oldest gap.</summary>
     public void CloseOldestGap()
     {
         if (_earlier is { Count: > 0 } earlier)
@@ -51,8 +51,8 @@ internal struct SequenceSet
     }
 
     /// <summary>
-    /// Gives up gaps that have existed for the retention time. It regularly marks the highest number. Once the mark is older
-    /// than the retention time, so is everything below it. Call this with every added number.
+    /// Abandons gaps that are older than the retention time. The method regularly marks the highest number. Once the mark is older than the
+    /// retention time, so is everything below it. Call this with every added number.
     /// </summary>
     public readonly void Age(CoarseTime now, TimeSpan retention)
     {

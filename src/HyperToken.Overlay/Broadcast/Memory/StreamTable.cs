@@ -3,7 +3,7 @@ namespace HyperToken.Overlay.Broadcast.Repair;
 /// <summary>
 /// The remembered streams, indexed by id. It combines an array of records with an open-addressed hash table of positions,
 /// because with a dictionary <c>simulate --peers 100000 --broadcasts 40</c> takes 24 % more memory. Streams that were silent
-/// for the retention time are removed when room is needed.
+/// for the retention time are evicted when the array is full.
 /// </summary>
 internal sealed class StreamTable(RepairSettings settings)
 {
@@ -12,7 +12,7 @@ internal sealed class StreamTable(RepairSettings settings)
 
     private StreamRecord[] _records = [];
 
-    // Positions of records plus 1, or 0 for a free slot. The table is at least half as large again as the array.
+    // Positions of records plus 1, or 0 for a free slot. The table is at least 1.5 times as large as the array.
     private int[] _table = [];
     private CoarseTime _sweptAt;
 
@@ -45,7 +45,7 @@ internal sealed class StreamTable(RepairSettings settings)
     }
 
     /// <summary>Adds a stream that is not in the table. This invalidates all positions.</summary>
-    /// <returns>The position of the stream, or -1 if there is no room.</returns>
+    /// <returns>The position of the stream, or -1 if the table is full.</returns>
     public int Add(in StreamId id, CoarseTime now)
     {
         if (Count == _records.Length && !MakeRoom(now))
@@ -68,10 +68,10 @@ internal sealed class StreamTable(RepairSettings settings)
         return Count++;
     }
 
-    /// <summary>Removes silent streams, and grows the table if there were few.</summary>
+    /// <summary>Evicts idle streams, and grows the table if that frees too few records.</summary>
     private bool MakeRoom(CoarseTime now)
     {
-        // The table was searched for silent streams at this time already.
+        // Sweep a full table only once per step of the coarse clock.
         if (IsFull && now == _sweptAt)
             return false;
 
@@ -136,9 +136,7 @@ internal sealed class StreamTable(RepairSettings settings)
     private int Next(int slot) => (slot + 1) & (_table.Length - 1);
 }
 
-/// <summary>
-/// What is remembered of one stream. This is a mutable struct of 48 bytes: keep it in the array of a <see cref="StreamTable"/>.
-/// </summary>
+/// <summary>The state of one stream. This is a mutable struct of 48 bytes: keep it in the array of a <see cref="StreamTable"/>.</summary>
 internal struct StreamRecord
 {
     /// <summary>The sequence numbers received.</summary>
@@ -151,7 +149,7 @@ internal struct StreamRecord
 
     public readonly StreamId Id => _id;
 
-    /// <summary>Whether the stream carries chunks. The lowest bit of the coarse time says so, which keeps the record small.</summary>
+    /// <summary>Whether the stream carries chunks. The flag is the lowest bit of the creation time, which keeps the record small.</summary>
     public readonly bool IsOfChunks => (_newestCreated & 1) != 0;
 
     /// <summary>The time at which the last new message arrived.</summary>

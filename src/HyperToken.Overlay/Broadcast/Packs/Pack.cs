@@ -7,19 +7,19 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast.Packs;
 
 /// <summary>
-/// A pack is a run of consecutive broadcasts of one origin in one envelope. Peers sign, send, acknowledge, keep and repair it as one.
-/// It has the id of its last message, and the signature that its messages would share if each had an envelope of its own. So any
-/// holder can unpack it for a peer that knows no packs, and that peer's answer to the last message counts for the whole pack.
+/// A pack is a batch of consecutive broadcasts of one origin in one envelope. Peers sign, send, acknowledge, keep and repair it as a unit.
+/// It has the id of its last message, and the signature that its messages would share in separate envelopes. So any peer can unpack it for
+/// a peer without pack support, whose response to the last message counts for the whole pack.
 /// </summary>
 internal static class Pack
 {
-    /// <summary>Peers that know no packs accept no more messages under one signature.</summary>
+    /// <summary>Peers without pack support accept at most this many messages under one signature.</summary>
     public const int MaxMessages = MessageProof.MaxCount;
 
     /// <summary>The maximum length of the messages. With its headers, a pack stays below 32 KiB, which every link writes in one piece.</summary>
     public const int MaxBytes = 30 << 10;
 
-    /// <summary>Longer messages travel alone, so that short ones can pass them on a link.</summary>
+    /// <summary>Longer messages travel alone, so that short ones can overtake them on a link.</summary>
     private const int MaxMessageBytes = 8 << 10;
 
     /// <summary>A supernode may unpack the same pack for hundreds of leaves. The result is kept until the next garbage collection.</summary>
@@ -28,7 +28,7 @@ internal static class Pack
     /// <summary>Whether a message is short enough to share an envelope.</summary>
     public static bool Fits(EnvelopeBody message) => message.Payload.Length + (message.ClientId?.Length ?? 0) <= MaxMessageBytes;
 
-    /// <summary>Whether two messages of one origin can be neighbours in a pack.</summary>
+    /// <summary>Whether two messages of one origin can be adjacent in a pack.</summary>
     public static bool MayFollow(EnvelopeBody message, EnvelopeBody before) =>
         message.Sequence == before.Sequence + 1 && message.Incarnation == before.Incarnation && Fits(message) && Fits(before);
 
@@ -38,7 +38,7 @@ internal static class Pack
         var hashes = new byte[messages.Length * HashTree.HashBytes];
         for (var i = 0; i < messages.Length; i++)
         {
-            // A pack has one time for all its messages.
+            // A pack has one timestamp for all its messages.
             var created = messages[0].CreatedMicros;
             var message = messages[i].CreatedMicros == created ? messages[i] : messages[i] with { CreatedMicros = created };
             var length = EnvelopeCodec.LengthOfBody(message);
@@ -51,7 +51,7 @@ internal static class Pack
         return new HashTree(hashes);
     }
 
-    /// <summary>Returns a frame for each message of a pack, with the origin's signature. Any other frame comes back as it is.</summary>
+    /// <summary>Returns a frame for each message of a pack, with the origin's signature. Any other frame is returned unchanged.</summary>
     public static BroadcastFrame[] Unpack(BroadcastFrame frame)
     {
         if (frame.Envelope.Count == 1)

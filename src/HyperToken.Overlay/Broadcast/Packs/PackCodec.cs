@@ -26,7 +26,7 @@ internal static class PackCodec
     /// <param name="before">The message before it, or null for the first.</param>
     public static int LengthOf(EnvelopeBody message, EnvelopeBody? before) => ProtobufWriter.LengthOfContent(LengthOfFields(message, before));
 
-    /// <summary>Encodes consecutive messages of one origin. All get the time of the first.</summary>
+    /// <summary>Encodes consecutive messages of one origin. All get the timestamp of the first.</summary>
     public static byte[] Encode(ReadOnlySpan<EnvelopeBody> messages, MessageProof? proof)
     {
         var length = EnvelopeCodec.LengthOfHead(messages[0]);
@@ -90,7 +90,7 @@ internal static class PackCodec
             writer.WriteText(Messages.PackedMessage.ClientIdFieldNumber, message.ClientId);
     }
 
-    /// <summary>Counts the messages, and returns what they have in common as an empty message that comes before the first.</summary>
+    /// <summary>Counts the messages, and returns their shared fields as an empty message that precedes the first.</summary>
     private static bool TryReadHead(ReadOnlyMemory<byte> pack, MessageProof? proof, [NotNullWhen(true)] out EnvelopeBody? head, out int count)
     {
         (head, count) = (null, 0);

@@ -4,12 +4,13 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast.Repair;
 
 /// <summary>
-/// The messages that this peer has requested. No other peer is asked for them until the request times out. Only for messages that are
-/// overdue, a second one is asked after half of that time: most neighbours answer much faster, and the silent ones may be hostile.
+/// The messages that this peer has requested for repair. Normally a message is requested again only after the time-out. An overdue message
+/// is requested from a second neighbour after half of the time-out: most neighbours respond much faster, and a silent neighbour may be
+/// hostile.
 /// </summary>
 internal sealed class AskedMessages
 {
-    /// <summary>The maximum factor by which the time-out grows if answers are slow.</summary>
+    /// <summary>The maximum factor by which the time-out grows if responses are slow.</summary>
     private const int MostPatience = 10;
 
     /// <summary>The age from which a message is overdue.</summary>
@@ -21,15 +22,15 @@ internal sealed class AskedMessages
     private Patience? _patience;
     private Requests? _open;
 
-    /// <param name="timeout">The time to wait for an answer. It grows if answers are slow.</param>
+    /// <param name="timeout">The time to wait for a response. It grows if responses are slow.</param>
     public AskedMessages(TimeSpan timeout) => _timeout = timeout;
 
     public int Count => _open?.Messages.Count ?? 0;
 
-    /// <summary>The earliest time-out of an open request.</summary>
+    /// <summary>The earliest deadline of a pending request.</summary>
     public Instant NextDeadline => _open?.Deadlines.TryPeek(out _, out var first) == true ? first : Instant.Never;
 
-    /// <summary>Whether this neighbour should not be asked for a message yet, because one was asked before.</summary>
+    /// <summary>Whether a pending request makes it too early to request the message from this neighbour.</summary>
     public bool MustWait(in StreamId stream, ulong sequence, in PeerId neighbour, Instant now)
     {
         if (_open is null || !_open.Messages.TryGetValue((stream, sequence), out var asked))
@@ -40,7 +41,7 @@ internal sealed class AskedMessages
 
     /// <param name="stream">The message's stream.</param>
     /// <param name="sequence">The message's number in the stream.</param>
-    /// <param name="bornAt">The time since which the message is under way.</param>
+    /// <param name="bornAt">The estimated time at which the message was published.</param>
     /// <param name="now">The current time.</param>
     /// <param name="promisedBy">The neighbour that is asked because it has listed the message, or null if it has not.</param>
     public void Add(in StreamId stream, ulong sequence, Instant bornAt, Instant now, PeerId? promisedBy = null)
@@ -80,7 +81,9 @@ internal sealed class AskedMessages
         return true;
     }
 
-    /// <summary>Spares a neighbour the blame for messages that it has sent and that this peer, unlike it, does not accept.</summary>
+    /// <summary>
+    /// Prevents a penalty for a neighbour that sent the requested messages, if the neighbour accepts them but this peer does not.
+    /// </summary>
     public void Excuse(in StreamId stream, SequenceRange messages)
     {
         for (var sequence = messages.First; sequence <= messages.Last; sequence++)
@@ -104,8 +107,8 @@ internal sealed class AskedMessages
             _open.Messages.Remove(first, out var asked);
             hasExpired = true;
 
-            // A contact that lists messages and does not send them breaks its word, but only once for all that were asked for together. If
-            // it has sent half of them, it was asked for more than it may send at once, or the way is slow.
+            // Penalise a contact that lists messages and does not send them, but only once per batch. If it has sent at least half of them,
+            // there is no penalty: the request exceeded its rate limit, or the path is slow.
             if (asked.PromisedBy is { } promisedBy && _open.Promises.Remove(promisedBy, out var promises) && 2 * promises.Sent < promises.Asked)
                 scores.Broke(promisedBy, now);
         }
@@ -130,10 +133,10 @@ internal sealed class AskedMessages
     {
         public Dictionary<(StreamId Stream, ulong Sequence), Asked> Messages { get; } = [];
 
-        /// <summary>By time: where answers become faster, a later request times out before an earlier one.</summary>
+        /// <summary>A priority queue, because a later request expires before an earlier one when the time-out shrinks.</summary>
         public PriorityQueue<(StreamId Stream, ulong Sequence), Instant> Deadlines { get; } = new();
 
-        /// <summary>How many messages each neighbour was asked for and has sent, since it last let one time out.</summary>
+        /// <summary>How many messages each neighbour was asked for and has sent since its last time-out.</summary>
         public Dictionary<PeerId, (int Asked, int Sent)> Promises { get; } = [];
 
         public bool IsOpen((StreamId Stream, ulong Sequence) message, Instant deadline) =>

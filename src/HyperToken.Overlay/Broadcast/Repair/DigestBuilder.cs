@@ -27,7 +27,7 @@ internal sealed class DigestBuilder
 
     /// <summary>
     /// Lists the messages at the indexes from <paramref name="first"/> to <paramref name="end"/>, exclusive, without those
-    /// older than <paramref name="maxAge"/> or in a form that the <paramref name="contact"/> does not take.
+    /// older than <paramref name="maxAge"/> or in a form that the <paramref name="contact"/> does not accept.
     /// </summary>
     public StreamRanges[] Build(MessageRing window, int first, int end, TimeSpan maxAge, Instant now, Recipient? contact = null)
     {

@@ -14,13 +14,15 @@ internal sealed class MessageFetcher
     /// <summary>The maximum number of digests with missing messages to keep, each from a different contact.</summary>
     private const int MaxPages = 4;
 
-    /// <summary>The length of the messages to request at once. The sender's link would drop more.</summary>
+    /// <summary>The number of bytes to request at once. The sender's link would drop the excess of a larger batch.</summary>
     private const int BatchBytes = 1 << 20;
 
-    /// <summary>With default settings, a peer that knows no packs still sends most of such a request within a second.</summary>
+    /// <summary>With default settings, a peer without pack support can still send most of a batch of this size within a second.</summary>
     private const int MaxPackFactor = 8;
 
-    /// <summary>The age from which messages are requested even from distrusted contacts. By then, others should have sent them.</summary>
+    /// <summary>
+    /// The age from which messages are requested even from distrusted contacts. By then, trusted contacts should have sent them.
+    /// </summary>
     private static readonly TimeSpan LastResort = TimeSpan.FromSeconds(3);
 
     private readonly RepairSettings _settings;
@@ -43,7 +45,7 @@ internal sealed class MessageFetcher
         _giveUpAfter = 3 * settings.Repair.FetchTimeout;
     }
 
-    /// <summary>The number of messages to request at once, if they are about as long as those that this peer has.</summary>
+    /// <summary>The number of messages to request at once, estimated from the average length of the kept messages.</summary>
     private int BatchSize => _memory.Count == 0
         ? _settings.MaxFetchMessages
         : (int)Math.Clamp((long)BatchBytes * _memory.Count / _memory.Bytes, 1, (long)_settings.MaxFetchMessages * PackFactor);
@@ -75,7 +77,7 @@ internal sealed class MessageFetcher
         }
         else
         {
-            // Digests of contacts that have not sent what they listed must not keep out those of others.
+            // Digests from contacts that do not send what they list must not crowd out digests from reliable contacts.
             _counters.DigestsDropped++;
             var worst = _pages.MinBy(page => _memory.Scores.Of(page.From.Id, turn.Now))!;
             if (_memory.Scores.Of(worst.From.Id, turn.Now) < _memory.Scores.Of(from.Id, turn.Now))
@@ -94,10 +96,10 @@ internal sealed class MessageFetcher
             FetchMore(turn);
     }
 
-    /// <summary>Fetches what kept digests still list and was not requested yet, or did not arrive in time.</summary>
+    /// <summary>Fetches the missing messages of the kept digests that were not requested yet, or did not arrive in time.</summary>
     public void FetchMore(Turn turn)
     {
-        // The last come first: those that kept their word.
+        // The loop runs backwards, so the contacts with the best scores are asked first.
         if (_pages?.Count > 1 && _memory.Scores.Count > 0)
             _pages.Sort((one, other) => _memory.Scores.Of(one.From.Id, turn.Now).CompareTo(_memory.Scores.Of(other.From.Id, turn.Now)));
 
@@ -131,8 +133,8 @@ internal sealed class MessageFetcher
     }
 
     /// <summary>
-    /// Whether messages of a digest are from before this peer's start, so that it wants only those after the first one that it
-    /// has of the stream. Older messages must not hide one from after the start that is listed with them.
+    /// Whether a digest entry predates this peer's start. If so, the peer fetches only messages after the first that it has from the
+    /// stream. Old messages must not hide a message from after the start in the same entry.
     /// </summary>
     private bool IsFromBefore(Instant startedAt, in StreamRanges stream, Instant receivedAt)
     {
@@ -170,13 +172,13 @@ internal sealed class MessageFetcher
                 var next = range.First;
                 while (_memory.TryNextMissing(stream.Stream, next, range.Last, onlyLater, out var missing))
                 {
-                    // The message is probably still on its way, because others were just as late. If it does not arrive, a later
+                    // The message is probably still in flight, because other messages were just as late. If it does not arrive, a later
                     // digest will list it again.
                     lag ??= _lacks.LagHere(digest, _memory.Window, receivedAt);
                     if (turn.Now - bornAt < lag)
                         break;
 
-                    // The same holds for a chunk while others of its large message arrive.
+                    // The same holds for a chunk while other chunks of its message are arriving.
                     if (_partial.FindArriving(stream.Stream, missing.First, turn.Now) is { } message)
                     {
                         next = message.LastSequence + 1;

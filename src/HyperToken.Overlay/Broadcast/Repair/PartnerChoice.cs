@@ -7,15 +7,14 @@ namespace HyperToken.Overlay.Broadcast.Repair;
 
 /// <summary>
 /// Chooses partners for anti-entropy: a random contact, or the closest contacts in turn. Few other routing tables contain this
-/// peer's closest contacts. So a peer that was skipped most likely hears of the message from its closest neighbour, then from
+/// peer's closest contacts. So a peer that was skipped most likely learns of the message from its closest neighbour, then from
 /// the second closest. Suspects are left out.
 /// </summary>
 internal static class PartnerChoice
 {
     /// <summary>
-    /// The number of closest contacts to take turns with, which is about as many as can be told while a message is recent. With
-    /// fewer, a peer at the edge of a dense part of the id space could be left out, because it is not among the closest
-    /// contacts of any neighbour.
+    /// The number of closest contacts to rotate through: about as many as can get a digest while a message is recent. With fewer, a peer at
+    /// the edge of a dense part of the id space could be left out, because it is not among the closest contacts of any neighbour.
     /// </summary>
     private const int NearContacts = 20;
 
@@ -25,7 +24,7 @@ internal static class PartnerChoice
     public static Contact? Any(PeerNeighbours neighbours, RandomSource random) =>
         neighbours.Table.Count > 0 ? Draw(neighbours.Table, neighbours.Table.Count, random) : AnyLinked(neighbours, random);
 
-    /// <summary>Returns the closest contact on the first turn, the second closest on the next, and so on in a circle.</summary>
+    /// <summary>Returns the closest contact on the first turn, the second closest on the next, and so on, round-robin.</summary>
     public static Contact? Near(PeerNeighbours neighbours, int turn, RandomSource random)
     {
         var table = neighbours.Table;

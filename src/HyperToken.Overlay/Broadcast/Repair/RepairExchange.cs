@@ -8,12 +8,12 @@ namespace HyperToken.Overlay.Broadcast.Repair;
 /// <summary>
 /// Anti-entropy repair for all broadcast plans. It brings missed messages to peers that were skipped, cut off or restarted.
 /// Each peer sends digests of the messages it has: of the latest ones for some seconds after activity, and of all kept ones
-/// from time to time and to contacts that return. A peer that lacks a listed message fetches it from one neighbour at a time,
+/// from time to time and to contacts that reconnect. A peer that lacks a listed message fetches it from one neighbour at a time,
 /// and then lists it in its own digests.
 /// </summary>
 internal sealed class RepairExchange : IPeerFeature
 {
-    /// <summary>The maximum number of returned contacts that wait for a digest.</summary>
+    /// <summary>The maximum number of reconnected contacts that wait for a digest.</summary>
     private const int MaxReturned = 4;
 
     /// <summary>
@@ -86,7 +86,7 @@ internal sealed class RepairExchange : IPeerFeature
         if (!_hasMissed && !_catchesUp)
             return;
 
-        // Messages from the log file have arrived without a turn.
+        // Messages loaded from the log file were added outside a turn, so no digests are scheduled for them yet.
         if (_memory is { Fresh: not null, Count: > 0 })
             OnNewMessage(turn);
 
@@ -96,9 +96,7 @@ internal sealed class RepairExchange : IPeerFeature
             Returned(any, turn.Now);
     }
 
-    /// <summary>
-    /// Schedules an exchange of full digests with a contact that has returned, because either side may have missed messages.
-    /// </summary>
+    /// <summary>Schedules an exchange of full digests with a reconnected contact, because either side may have missed messages.</summary>
     public void Returned(Contact contact, Instant now)
     {
         _returned ??= [];
@@ -246,7 +244,7 @@ internal sealed class RepairExchange : IPeerFeature
             _nextWindow = Instant.Min(_nextWindow, turn.Now + Jittered(WindowsFor(_settings.WindowInterval / BurstShare)));
     }
 
-    /// <summary>Extends the interval for a large window, because a full one takes ten digests.</summary>
+    /// <summary>Extends the interval for a large window, which takes many digests to list.</summary>
     private TimeSpan WindowsFor(TimeSpan interval) => (1 + (_memory.Window.Count / (2 * _settings.MaxDigestMessages))) * interval;
 
     private void SendWindow(Turn turn)

@@ -20,19 +20,19 @@ public sealed record RepairSettings
 
     /// <summary>
     /// The minimum time for which received messages are remembered to detect duplicates: at least twice <see cref="Window"/>,
-    /// 240 s by default. Older messages are refused.
+    /// 240 s by default. Older messages are rejected.
     /// </summary>
     public TimeSpan Retention { get; init; } = TimeSpan.FromSeconds(240);
 
     /// <summary>
-    /// The maximum number of streams to remember, at least 1. Beyond it, messages of new streams are refused and counted until
+    /// The maximum number of streams to remember, at least 1. Beyond it, messages of new streams are rejected and counted until
     /// a known stream has been silent for the retention time.
     /// </summary>
     public int MaxStreams { get; init; } = 65_536;
 
     /// <summary>
     /// The maximum number of gaps to remember in one stream, at least 1. Beyond it the oldest gap is given up and counted, and
-    /// messages that belong there are refused.
+    /// messages that belong there are rejected.
     /// </summary>
     public int MaxStreamGaps { get; init; } = 1024;
 
@@ -52,8 +52,8 @@ public sealed record RepairSettings
     public TimeSpan DigestAge { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// The maximum number of messages in a digest of the latest ones, 1 to 1,024. In a busy network each message therefore
-    /// appears in fewer digests, and full digests find what they miss.
+    /// The maximum number of messages in a digest of the latest messages, 1 to 1,024. In a busy network each message therefore appears in
+    /// fewer digests, and full digests cover the rest.
     /// </summary>
     public int MaxLatestMessages { get; init; } = 128;
 
@@ -69,14 +69,13 @@ public sealed record RepairSettings
     public int MaxDigestMessages { get; init; } = 1024;
 
     /// <summary>
-    /// The maximum number of messages requested from one neighbour at once, at least 1. In total, twice as many requests may be
-    /// open.
+    /// The maximum number of messages requested from one neighbour at once, at least 1. In total, twice as many may be pending.
     /// </summary>
     public int MaxFetchMessages { get; init; } = 256;
 
     /// <summary>
-    /// Whether a peer remembers which neighbours did not do what they had promised, and relies on others instead. Simulations turn
-    /// this off to measure its use.
+    /// Whether a peer scores its neighbours, and avoids those that failed to deliver what they promised. Simulations turn this off to
+    /// measure its effect.
     /// </summary>
     public bool KeepsScores { get; init; } = true;
 
@@ -87,7 +86,7 @@ public sealed record RepairSettings
     public int MaxFetches { get; init; } = 64;
 
     /// <summary>
-    /// The maximum number of messages sent again to one neighbour per second, at least 1. Further requests are refused and
+    /// The maximum number of messages sent again to one neighbour per second, at least 1. Further requests are rejected and
     /// counted.
     /// </summary>
     public int MaxServed { get; init; } = 2000;

@@ -4,10 +4,7 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Broadcast.Repair;
 
-/// <summary>
-/// The limits for sending messages again: what each neighbour, and all of them together, may still get within the current
-/// second.
-/// </summary>
+/// <summary>The rate limits for resending messages: per second, for each neighbour and for all neighbours together.</summary>
 internal sealed class ResendBudget
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);

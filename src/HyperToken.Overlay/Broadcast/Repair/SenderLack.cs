@@ -6,8 +6,8 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast.Repair;
 
 /// <summary>
-/// Finds the messages that the sender of a digest lacks, so that it can be told. This matters for peers that few others know:
-/// they receive few digests but send as many as everybody else. An instance is only working memory, so peers in one thread
+/// Finds the messages that the sender of a digest is missing, so that this peer can offer them. This matters for peers that are in few
+/// routing tables: they receive few digests but send as many as any other peer. An instance is only working memory, so peers in one thread
 /// share it.
 /// </summary>
 internal sealed class SenderLack
@@ -15,19 +15,19 @@ internal sealed class SenderLack
     /// <summary>The number of messages to check, newest first.</summary>
     private const int Sample = 64;
 
-    /// <summary>Messages younger than this may still be on their way to the sender.</summary>
+    /// <summary>Messages younger than this may still be in flight to the sender.</summary>
     private static readonly TimeSpan Youngest = TimeSpan.FromSeconds(2);
 
     // The first and last entry of each stream in the current digest.
     private readonly Dictionary<StreamId, (int First, int End)> _places = [];
 
-    /// <summary>Whether a digest of the latest messages lacks one that arrived here some seconds ago.</summary>
+    /// <summary>Whether a digest lacks a message that arrived here some seconds ago.</summary>
     /// <param name="digest">The digest.</param>
     /// <param name="window">The messages that this peer has.</param>
     /// <param name="since">The start of the time that the digest covers.</param>
     /// <param name="isWhole">Whether to check all messages since then instead of only the newest.</param>
     /// <param name="now">The current time.</param>
-    /// <param name="sender">The digest's sender. Messages in a form that it does not take are not missing.</param>
+    /// <param name="sender">The digest's sender. Messages in a form that it does not accept do not count as missing.</param>
     public bool IsIn(DigestFrame digest, MessageRing window, Instant since, bool isWhole, Instant now, Recipient? sender = null)
     {
         var first = window.FirstSince(since);
@@ -41,7 +41,7 @@ internal sealed class SenderLack
     /// <param name="since">The start of the time that the digest covers.</param>
     /// <param name="most">The maximum number of messages to return.</param>
     /// <param name="now">The current time.</param>
-    /// <param name="sender">The digest's sender. Messages in a form that it does not take are not missing.</param>
+    /// <param name="sender">The digest's sender. Messages in a form that it does not accept do not count as missing.</param>
     public IReadOnlyList<int> Find(
         DigestFrame digest, MessageRing window, Instant since, int most, Instant now, Recipient? sender = null) =>
         Find(digest, window, window.FirstSince(since), most, now, sender ?? PlanSet.All);
@@ -91,9 +91,9 @@ internal sealed class SenderLack
     }
 
     /// <summary>
-    /// Returns the delay that a quarter of the messages exceed, or the longest of up to four. A busy machine delays many messages. Those
-    /// that a hostile peer has delayed are few, and must not hold up the repair of others. A digest entry has the age of its oldest
-    /// message, which is most likely the first.
+    /// Returns the 75th percentile of the lag, or the maximum of up to four samples. A busy machine delays many messages. A hostile peer
+    /// delays only a few, which must not hold up the repair of the rest. A digest entry carries the age of its oldest message, which is
+    /// most likely its first.
     /// </summary>
     private TimeSpan Lag(IReadOnlyList<StreamRanges> streams, MessageRing window, Instant at, bool isOfSender)
     {
@@ -126,8 +126,8 @@ internal sealed class SenderLack
     }
 
     /// <summary>
-    /// Indexes the digest's entries by stream. It expects the entries of a stream to follow each other. Otherwise it misses
-    /// some, and the sender is told once more than necessary.
+    /// Indexes the digest's entries by stream. The entries of a stream should be adjacent. Otherwise some are missed, and the sender gets
+    /// an unnecessary digest.
     /// </summary>
     private void Index(IReadOnlyList<StreamRanges> streams)
     {
@@ -154,9 +154,9 @@ internal sealed class SenderLack
 }
 
 /// <summary>
-/// Limits how often peers are told what their digests lack. Servers hear from many others, so only one is answered per
-/// interval. Leaves hear only from their supernodes, and after a crash all leaves of a supernode lack messages at once, so each
-/// leaf is answered once per interval.
+/// Rate-limits the responses to digests that lack messages. Servers get digests from many peers, so only one server is answered per
+/// interval. Leaves get digests only from their supernodes, and after a crash all leaves of a supernode miss messages at once. So each leaf
+/// is answered once per interval.
 /// </summary>
 internal sealed class AnsweredLacks(TimeSpan interval)
 {
@@ -176,7 +176,6 @@ internal sealed class AnsweredLacks(TimeSpan interval)
         return now >= _nextLeaves || (_leaves.Count < MaxLeaves && !_leaves.Contains(contact.Id));
     }
 
-    /// <summary>Records that the contact is answered.</summary>
     public void Answer(Contact contact, Instant now)
     {
         if (contact.Mode != ContactMode.Leaf)

@@ -5,11 +5,11 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast.Signatures;
 
 /// <summary>
-/// Decides when broadcasts need no signature. In a cluster that only its members can join, a signature proves nothing: anybody who could
-/// forge a member's message can send the node any message anyway. So members believe each other, and a member signs only from the moment
-/// at which somebody else may need its messages. It outlives a crash of its peer.
+/// Decides when broadcasts need no signature. In a cluster that only its members can join, a signature proves nothing: an attacker who
+/// could forge a member's message can send the node any message anyway. So members trust each other, and a member starts signing only when
+/// an outside peer or a log may need its messages. This state outlives a crash of the peer.
 /// </summary>
-/// <param name="signer">Signs earlier messages late.</param>
+/// <param name="signer">Signs, on demand, messages that were sent unsigned.</param>
 internal sealed class ClosedCluster(MessageSigner signer)
 {
     /// <summary>Beyond this, members without a link are forgotten.</summary>
@@ -21,13 +21,15 @@ internal sealed class ClosedCluster(MessageSigner signer)
 
     public MessageSigner Signer => signer;
 
-    /// <summary>Whether a peer that needs signatures, or a log, is known to take part. It may be cut off now, so this never ends.</summary>
+    /// <summary>
+    /// Whether a log or a peer that needs signatures has been seen. It is never reset, because a disconnected peer may return.
+    /// </summary>
     public bool MustSign { get; private set; }
 
-    /// <summary>Whether a neighbour has said that it is a member too. It sends and takes broadcasts without signatures.</summary>
+    /// <summary>Whether a neighbour has declared itself a member. Members exchange broadcasts without signatures.</summary>
     public bool Includes(in PeerId neighbour) => _members.Contains(neighbour);
 
-    /// <summary>Whether this peer is linked to everybody, and all are members. A full bucket could hide others.</summary>
+    /// <summary>Whether this peer knows all peers, and all of them are members. A full bucket could hide further peers.</summary>
     public bool IsAmongMembers(PeerNeighbours neighbours)
     {
         var table = neighbours.Table;
@@ -46,7 +48,7 @@ internal sealed class ClosedCluster(MessageSigner signer)
         return true;
     }
 
-    /// <summary>Notes what the other side of a new link has said of itself.</summary>
+    /// <summary>Records whether the peer at the other end of a new link is a member.</summary>
     public void OnLinkUp(Contact self, Contact neighbour, LinkTrust trust, LinkAbilities abilities, Turn turn)
     {
         if (_members.Count >= MaxMembers)
@@ -56,14 +58,14 @@ internal sealed class ClosedCluster(MessageSigner signer)
         _ = isMember ? _members.Add(neighbour.Id) : _members.Remove(neighbour.Id);
         MustSign |= !isMember;
 
-        // Other members may have no link to a peer that gets their messages through this one.
+        // Other members may have no link to an outside peer that receives their messages through this peer.
         if (!isMember)
             WarnMembersOnce(self, turn);
         else if (_hasLog || turn.Neighbours.Linked.Any(each => !Includes(each.Id)))
             turn.Send(neighbour, new HelloFrame(self));
     }
 
-    /// <summary>Makes all members sign, because a log keeps messages for readers that may come when their origin has gone.</summary>
+    /// <summary>Makes all members sign, because a log may serve messages after their origin has left.</summary>
     public void OnLogStarted(Contact self, Turn turn)
     {
         _hasLog = MustSign = true;
@@ -71,10 +73,12 @@ internal sealed class ClosedCluster(MessageSigner signer)
         WarnMembersOnce(self, turn);
     }
 
-    /// <summary>Notes that a member has met somebody else, has started its log, or has taken a role that serves leaves.</summary>
+    /// <summary>
+    /// Handles a member's warning: it has linked to an outside peer, started its log, or taken a role that serves leaves.
+    /// </summary>
     public void OnSecondHello() => MustSign = true;
 
-    /// <summary>A second hello on a link is the warning.</summary>
+    /// <summary>Warns the members that they must sign, by sending a second hello on each link.</summary>
     private void WarnMembersOnce(Contact self, Turn turn)
     {
         if (_hasWarnedAll)

@@ -32,7 +32,7 @@ internal sealed record MessageProof(
     private const int TypeLengthAt = TargetAt + PeerId.Size;
     private const int TypeAt = TypeLengthAt + 2;
 
-    /// <summary>Separates these signatures from all others: nothing else that the key signs begins with these bytes.</summary>
+    /// <summary>Domain separation: nothing else that the key signs begins with these bytes.</summary>
     private static ReadOnlySpan<byte> Domain => "hypertoken message v1\0"u8;
 
     private static ReadOnlySpan<byte> ChunksDomain => "hypertoken large message v1\0"u8;
@@ -48,7 +48,7 @@ internal sealed record MessageProof(
         ShortHash.Compute(body.Chunk is { } chunk ? BytesOfAll(body, chunk) : encoded, hash);
 
     /// <summary>
-    /// Returns what all chunks of a large message have in common, so that one signature covers them: domain, origin (32 bytes),
+    /// Encodes the fields that all chunks of a large message share, so that one signature covers them: domain, origin (32 bytes),
     /// incarnation (8), sequence of the first chunk (8), sequence of the message (8), time (8), number of chunks (4), length (4), root (16),
     /// target (32, or zeros), length of the type (2), type, and client.
     /// </summary>
@@ -60,7 +60,7 @@ internal sealed record MessageProof(
         body.Origin.Write(bytes.AsSpan(OriginAt));
         BinaryPrimitives.WriteUInt64BigEndian(bytes.AsSpan(IncarnationAt), body.Incarnation);
 
-        // Each attempt to send a chunk to a single peer has a new sequence.
+        // Each attempt to send a chunk to a single peer has a new sequence number.
         BinaryPrimitives.WriteUInt64BigEndian(bytes.AsSpan(FirstAt), body.Target is null ? body.Sequence - (ulong)chunk.Index : 0);
         BinaryPrimitives.WriteUInt64BigEndian(bytes.AsSpan(MessageAt), chunk.Message);
         BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(CreatedAt), body.CreatedMicros);

@@ -9,18 +9,18 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast.Signatures;
 
 /// <summary>
-/// Signs this peer's messages. Verifying a signature takes longer than everything else that a peer does with a message. So messages
-/// share signatures: broadcasts as a pack, and messages for one peer by waiting for each other while earlier ones are under way.
+/// Signs this peer's messages. Verifying a signature takes longer than everything else that a peer does with a message, so messages share
+/// signatures. Broadcasts share one per pack. Direct messages are batched while earlier ones are in flight.
 /// </summary>
 internal sealed class MessageSigner(KeyPair keys)
 {
     /// <summary>The longest time that a message waits to be signed.</summary>
     public static readonly TimeSpan Wait = TimeSpan.FromMilliseconds(25);
 
-    /// <summary>The number of messages that are signed one by one before others have to wait.</summary>
+    /// <summary>The number of messages that are signed individually before batching begins.</summary>
     public const int Burst = 40;
 
-    /// <summary>The number of large messages whose proofs are remembered: twice as many as this peer sends to others at the same time.</summary>
+    /// <summary>The number of large messages whose proofs are cached: twice as many as this peer sends concurrently.</summary>
     private const int MaxLarge = 256;
 
     private readonly CheckBudget _budget = new(Burst, (int)(TimeSpan.FromSeconds(1) / Wait));
@@ -46,11 +46,13 @@ internal sealed class MessageSigner(KeyPair keys)
         return Envelope.Seal(messages, Prove(messages));
     }
 
-    /// <summary>Encodes a message for one peer, and signs it now or later.</summary>
+    /// <summary>Encodes a direct message, and signs it now or later.</summary>
     /// <param name="body">The message, or a chunk of a large one.</param>
-    /// <param name="mayWait">Whether the message may wait for others. Until then, <see cref="Through"/> holds back its frames.</param>
+    /// <param name="mayWait">
+    /// Whether the message may wait for a batch. <see cref="Through"/> holds back its frames until it is signed.
+    /// </param>
     /// <param name="now">The current time.</param>
-    /// <param name="output">Receives the frames with the messages that have waited for this one.</param>
+    /// <param name="output">Receives the held-back frames if this message completes a batch.</param>
     public Envelope Seal(EnvelopeBody body, bool mayWait, Instant now, IPeerOutput output)
     {
         if (body.Chunk is not null)
@@ -83,7 +85,7 @@ internal sealed class MessageSigner(KeyPair keys)
             SignAll(now, output);
     }
 
-    /// <summary>Signs all waiting messages and sends them, because no others will join them soon.</summary>
+    /// <summary>Signs and sends all waiting messages. Call it when no further message is expected soon.</summary>
     public void SignAll(Instant now, IPeerOutput output)
     {
         if (Waiting == 0)
@@ -124,7 +126,7 @@ internal sealed class MessageSigner(KeyPair keys)
         return _large[root] = new MessageProof(keys.Point, keys.Sign(MessageProof.SignedBytes(hash)));
     }
 
-    /// <summary>Keeps frames until the messages in them are signed. Everything else passes.</summary>
+    /// <summary>Buffers frames until their messages are signed. All other output passes through.</summary>
     private sealed class Outbox : IPeerOutput
     {
         private readonly Queue<(Contact To, Frame Frame)> _waiting = [];

@@ -8,10 +8,10 @@ using HyperToken.Overlay.Strategy;
 namespace HyperToken.Overlay.Broadcast.Signatures;
 
 /// <summary>
-/// Checks whether messages were written by their origins. It remembers the keys of recent origins, and what their last signatures
-/// cover, so that most messages need no more than a hash.
+/// Verifies that messages were signed by their origins. It caches the keys of recent origins and the roots that they last signed, so most
+/// messages cost only a hash.
 /// </summary>
-/// <param name="verifier">The contacts that this peer has heard of. They tell which origins sign their messages.</param>
+/// <param name="verifier">The known contact records, which show whether an origin signs its messages.</param>
 /// <param name="policy">Whether messages without a signature may be accepted.</param>
 /// <param name="counters">The peer's counters.</param>
 internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy policy, PeerCounters counters)
@@ -21,7 +21,7 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
 
     private const int SampleEvery = 8;
 
-    /// <summary>Anybody can send unsigned messages in the name of others, and must not cause many lookups by that.</summary>
+    /// <summary>Rate-limits lookups of origins, because any peer can trigger them with unsigned messages that impersonate others.</summary>
     private static readonly TimeSpan DoubtInterval = TimeSpan.FromSeconds(1);
 
     private Dictionary<PeerId, Author> _recent = [];
@@ -33,8 +33,8 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
     public ClosedCluster? Cluster { get; set; }
 
     /// <summary>
-    /// Whether the sender of a faulty message is to blame for it. Peers of version 0.1 and those that have turned signatures off pass on what
-    /// they cannot check.
+    /// Whether the sender of an invalid message is to blame for it. Peers of version 0.1 and peers with signatures turned off forward
+    /// messages without verifying them.
     /// </summary>
     public static bool IsToBlame(Contact sender) => sender.Plans.HasFlag(PlanSet.Signatures);
 
@@ -43,8 +43,9 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
     /// sender's own messages.
     /// </summary>
     /// <remarks>
-    /// A peer that holds a wrongly signed message cannot pass it on, and others take that for a broken promise. So that strangers cannot plant
-    /// many, it checks a random sample of their messages at once, and all of them once it has seen a forgery.
+    /// A peer cannot forward a message with an invalid signature, and its neighbours penalise it for listing that message. To stop peers
+    /// outside the cluster from planting many, it verifies a random sample of their messages at once, and all of them after the first
+    /// forgery.
     /// </remarks>
     public bool MayPostpone(Contact from, EnvelopeBody body, LinkTrust trust, RandomSource random) =>
         trust != LinkTrust.None && policy == SignaturePolicy.On && body.Proof is not null && body.Origin == from.Id
@@ -52,7 +53,7 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
 
     /// <summary>Checks a message or a pack.</summary>
     /// <param name="from">The peer that has sent or forwarded it.</param>
-    /// <param name="envelope">The envelope as it came.</param>
+    /// <param name="envelope">The envelope as received.</param>
     /// <param name="messages">Its content.</param>
     public SignatureVerdict Check(Contact from, Envelope envelope, params ReadOnlySpan<EnvelopeBody> messages)
     {
@@ -69,7 +70,7 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
     }
 
     /// <summary>
-    /// Returns the origin whose unsigned message was just refused, if its newest record should be fetched. It may have restarted with
+    /// Returns the origin whose unsigned message was just rejected, if its newest record should be fetched. It may have restarted with
     /// signatures turned off, and only a record that it has signed can prove that.
     /// </summary>
     public PeerId? TakeDoubted(Instant now)
@@ -119,18 +120,18 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
         return author;
     }
 
-    /// <summary>An origin, and what it has signed lately.</summary>
+    /// <summary>An origin's key and its recently verified signatures.</summary>
     private sealed class Author(PublicKey key)
     {
         private const int RememberedRoots = 16;
         private readonly Queue<(UInt128 Root, ReadOnlyMemory<byte> Signature)> _signed = new(RememberedRoots);
 
-        /// <summary>The latest run of the origin in which it has signed a message.</summary>
+        /// <summary>The latest incarnation of the origin that has signed a message.</summary>
         public ulong Incarnation { get; private set; }
 
         /// <summary>
-        /// Whether the origin has written a message. Key and signature must be right even where this peer remembers them. Otherwise it would
-        /// forward a message with wrong ones, and others would take it for the forger.
+        /// Whether the origin has signed a message. The key and signature in the proof must be correct even if the root is cached.
+        /// Otherwise this peer would forward an invalid proof, and receivers would blame it for the forgery.
         /// </summary>
         public bool IsGenuine(Envelope envelope, ReadOnlySpan<EnvelopeBody> messages, MessageProof proof, PeerCounters counters)
         {
@@ -145,7 +146,7 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
             return true;
         }
 
-        /// <summary>Whether a signature is that of the origin over a root.</summary>
+        /// <summary>Whether the origin made this signature over the root.</summary>
         private bool HasSigned(ReadOnlySpan<byte> hash, ReadOnlyMemory<byte> signature, PeerCounters counters)
         {
             var root = BinaryPrimitives.ReadUInt128BigEndian(hash);
@@ -168,15 +169,15 @@ internal sealed class SignatureChecks(ContactVerifier verifier, SignaturePolicy 
     }
 }
 
-/// <summary>The result of checking who wrote a message.</summary>
+/// <summary>The result of verifying a message's signature.</summary>
 internal enum SignatureVerdict
 {
-    /// <summary>Its origin did, or the origin is of a version that signs nothing.</summary>
+    /// <summary>The signature is valid, or the origin is not known to sign.</summary>
     Accepted,
 
-    /// <summary>It has no signature although its origin signs, or a wrong one. Whoever passed it on may not know that.</summary>
+    /// <summary>A required signature is missing or invalid, but the sender may have been unable to detect that.</summary>
     Refused,
 
-    /// <summary>Its signature is wrong, which is the sender's fault: it had to check the message first.</summary>
+    /// <summary>The signature is invalid, and the sender is at fault because it had to verify the message first.</summary>
     Forged,
 }

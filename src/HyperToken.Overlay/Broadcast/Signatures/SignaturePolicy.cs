@@ -1,14 +1,16 @@
 namespace HyperToken.Overlay.Broadcast.Signatures;
 
-/// <summary>Whether a peer on a network signs its messages and checks those of others.</summary>
+/// <summary>Whether a peer on a network signs its own messages and verifies received messages.</summary>
 public enum SignaturePolicy
 {
-    /// <summary>It does. Unsigned messages are accepted from peers that sign nothing, such as those of version 0.1, and from unknown ones.</summary>
+    /// <summary>
+    /// Sign and verify. Accept unsigned messages from unknown peers and from peers that do not sign, such as version 0.1.
+    /// </summary>
     On = 0,
 
-    /// <summary>It does, and refuses all messages without a signature.</summary>
+    /// <summary>Sign and verify. Reject all unsigned messages.</summary>
     Required,
 
-    /// <summary>It does neither, because all members of the network trust each other.</summary>
+    /// <summary>Neither sign nor verify, because all members of the network trust each other.</summary>
     Off,
 }
