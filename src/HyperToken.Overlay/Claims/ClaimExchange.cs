@@ -7,12 +7,12 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Claims;
 
 /// <summary>
-/// Everything a peer does with claims: it keeps those whose keys are close to its id, compares them with other keepers, announces
-/// contradictions, and asks other keepers on behalf of the application.
+/// A peer's feature for claims. It keeps the claims whose keys are close to the peer's id, synchronises them with other keepers, announces
+/// conflicts, and queries keepers on behalf of the application.
 /// </summary>
 internal sealed class ClaimExchange : IPeerFeature
 {
-    /// <summary>Claims end at whole seconds, and a little time passes before a new one gets here.</summary>
+    /// <summary>The expiry is rounded down to whole seconds, and a little time passes between signing a claim and submitting it.</summary>
     private static readonly TimeSpan RoundedOff = TimeSpan.FromSeconds(2);
 
     private readonly PeerId _self;
@@ -36,7 +36,7 @@ internal sealed class ClaimExchange : IPeerFeature
     /// <summary>The date at which the peer's time was zero.</summary>
     public DateTimeOffset TimeOrigin { get; set; } = DateTimeOffset.UnixEpoch;
 
-    /// <summary>The number of keys that this peer keeps claims of.</summary>
+    /// <summary>The number of keys for which this peer keeps claims.</summary>
     public int Kept => _store.Count;
 
     /// <summary>All claims that this peer keeps.</summary>
@@ -52,7 +52,7 @@ internal sealed class ClaimExchange : IPeerFeature
 
     /// <summary>Asks the keepers of a key to keep a claim. A <see cref="ClaimCompleted"/> signal follows.</summary>
     /// <returns>The request's number.</returns>
-    /// <exception cref="ArgumentException">The claim has ended, or ends too late.</exception>
+    /// <exception cref="ArgumentException">The claim's remaining lifetime is too short or too long.</exception>
     public uint Make(Claim claim, Turn turn)
     {
         var left = claim.Until - DateOf(turn.Now);
@@ -106,7 +106,7 @@ internal sealed class ClaimExchange : IPeerFeature
         }
     }
 
-    /// <summary>Answers as a keeper: keeps <paramref name="claim"/> if there is one, and lists the claims of the key.</summary>
+    /// <summary>Responds as a keeper: stores <paramref name="claim"/> if there is one, and lists the claims of the key.</summary>
     public KeptClaimsFrame Answer(in PeerId asker, ulong request, in PeerId key, Claim? claim, Turn turn)
     {
         var outcome = claim is null ? ClaimOutcome.Kept : Keep([claim], asker, turn);
@@ -128,7 +128,7 @@ internal sealed class ClaimExchange : IPeerFeature
             _searches.OnSendFailed(contact, request, turn);
     }
 
-    /// <summary>Handles the broadcast of a contradiction. Broadcasts of this peer wait for <see cref="Advance"/>.</summary>
+    /// <summary>Handles the broadcast of a conflict. Any broadcast that this causes is deferred to <see cref="Advance"/>.</summary>
     public void OnConflict(EnvelopeBody broadcast, Turn turn)
     {
         if (Contradiction.Read(broadcast) is not [var first, var second] || !IsCurrent(first, turn.Now) || !IsCurrent(second, turn.Now))
@@ -146,8 +146,8 @@ internal sealed class ClaimExchange : IPeerFeature
             return;
         }
 
-        // Keepers keep both, so that whoever looks for the key from now on finds the contradiction. A keeper that cannot keep them will
-        // announce it when the same claims come again.
+        // Keepers store both claims, so that later searches for the key find the conflict. A keeper that cannot store them announces the
+        // conflict when it receives the same claims again.
         var key = first.Key;
         if (_store.Find(key, DateOf(turn.Now)).Count > 0 || IsKeeperOf(key, turn.Neighbours))
             Keep([first, second], broadcast.Origin, turn);
@@ -155,7 +155,7 @@ internal sealed class ClaimExchange : IPeerFeature
         _news.Found(first, second, isPublic: _store.Find(key, DateOf(turn.Now)).Count == 2, DateOf(turn.Now), turn.Output);
     }
 
-    /// <summary>Keeps claims again that this peer kept before a restart. Their contradictions are no news.</summary>
+    /// <summary>Restores the claims that this peer kept before a restart. Their conflicts are not reported again.</summary>
     public void Restore(IEnumerable<Claim> claims, Instant now)
     {
         foreach (var claim in claims)
@@ -183,7 +183,7 @@ internal sealed class ClaimExchange : IPeerFeature
 
     public DateTimeOffset DateOf(Instant now) => now.ToDate(TimeOrigin);
 
-    /// <summary>Contacts have come, gone or returned, or the peer has another role. So there may be new keepers.</summary>
+    /// <summary>The contacts or this peer's role have changed, so there may be new keepers.</summary>
     private void OnNeighboursChanged(Instant now)
     {
         if (_store.Count > 0)
@@ -191,8 +191,8 @@ internal sealed class ClaimExchange : IPeerFeature
     }
 
     /// <summary>
-    /// Whether others may hold a claim against another one. A key is free again when its claim has ended, and nobody keeps claims that
-    /// end too late.
+    /// Whether a claim counts as evidence of a conflict. An expired claim has released its key, and no keeper accepts a claim beyond the
+    /// maximum lifetime.
     /// </summary>
     private bool IsCurrent(Claim claim, Instant now)
     {
@@ -200,7 +200,7 @@ internal sealed class ClaimExchange : IPeerFeature
         return left > -ConflictNews.ClockDifference && left <= ClaimStore.MaxTimeLeft + ConflictNews.ClockDifference;
     }
 
-    /// <summary>Whether this peer is among those that authors ask to keep the claims of a key, as far as it knows.</summary>
+    /// <summary>Whether this peer is a keeper of a key, according to its own routing table.</summary>
     private bool IsKeeperOf(PeerId key, PeerNeighbours neighbours)
     {
         var distance = key.DistanceTo(_self);
@@ -211,14 +211,14 @@ internal sealed class ClaimExchange : IPeerFeature
                 .Count(contact => contact.Plans.HasFlag(PlanSet.Claims) && key.DistanceTo(contact.Id) < distance));
     }
 
-    /// <summary>Returns a time at which a date is over for certain. Dates are finer than the peer's time.</summary>
+    /// <summary>Returns the first instant that is certainly after a date. Dates have a finer resolution than instants.</summary>
     private Instant FirstAfter(DateTimeOffset date) => Instant.Zero + (date - TimeOrigin) + TimeSpan.FromMicroseconds(1);
 
-    /// <summary>Keeps claims of one key, and looks for a contradiction.</summary>
-    /// <returns>What became of the last claim, or <see cref="ClaimOutcome.BadSignature"/> if any is forged.</returns>
+    /// <summary>Stores claims of one key, and checks for a conflict.</summary>
+    /// <returns>The outcome for the last claim, or <see cref="ClaimOutcome.BadSignature"/> if any is forged.</returns>
     private ClaimOutcome Keep(IReadOnlyList<Claim> claims, in PeerId from, Turn turn, bool areAnswers = false)
     {
-        // Nobody looks for claims at a leaf.
+        // Searches never query a leaf.
         if (turn.Neighbours.IsLeaf)
         {
             _counters.ClaimsRefused += claims.Count;
@@ -240,7 +240,7 @@ internal sealed class ClaimExchange : IPeerFeature
         {
             _news.Found(after[0], after[1], isPublic: false, date, turn.Output);
 
-            // A peer that gets both claims at once is a new keeper. An earlier keeper has announced the contradiction.
+            // A peer that gets both claims at once is a new keeper. An earlier keeper has announced the conflict.
             if (before == 1)
                 _news.Announce(after[0], after[1], _rounds.RankFor(key, turn.Neighbours), date, turn.Now);
         }
@@ -254,7 +254,7 @@ internal sealed class ClaimExchange : IPeerFeature
             output.Signal(new KeptClaimsChanged(key, claims));
     }
 
-    /// <summary>Keeps what another keeper has sent on request. Returns false if it is forged.</summary>
+    /// <summary>Stores the claims fetched from another keeper. Returns false if one is forged.</summary>
     private bool OnFetched(Contact from, IReadOnlyList<Claim> claims, Turn turn)
     {
         if (!_fetcher.OnAnswer(from.Id, turn))

@@ -5,18 +5,18 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Claims;
 
 /// <summary>
-/// Asks other keepers for the claims that they have listed and this peer lacks. It asks each for a few at a time, because all
-/// answers at once would not fit into a link. A keeper that does not answer is given up with everything it has listed, so it
-/// cannot hold up the others. They list the same keys, in this round or in a later one.
+/// Fetches missing claims from the keepers whose digests list them. It requests a few keys at a time, because all responses at once would
+/// overflow a link. If a keeper does not respond, its whole list is dropped, so that it cannot delay other keepers. They list the same keys
+/// in this round or a later one.
 /// </summary>
-/// <param name="store">What this peer keeps.</param>
+/// <param name="store">This peer's claims.</param>
 /// <param name="counters">The peer's counters.</param>
 internal sealed class ClaimFetcher(ClaimStore store, PeerCounters counters)
 {
-    /// <summary>The number of keys that one keeper is asked for at a time.</summary>
+    /// <summary>The maximum number of requests in flight to one keeper.</summary>
     public const int MaxAtOnce = 8;
 
-    /// <summary>The request number of these questions. No lookup of the application has it.</summary>
+    /// <summary>The request number of all fetches. The application's searches never use it.</summary>
     public const ulong Request = ulong.MaxValue;
 
     private const int MaxKeepers = 64;
@@ -27,7 +27,7 @@ internal sealed class ClaimFetcher(ClaimStore store, PeerCounters counters)
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => Instant.EarliestOf(_keepers.Values, keeper => keeper.Deadline);
 
-    /// <summary>A keeper has listed what it keeps.</summary>
+    /// <summary>Requests the missing claims that a keeper's digest lists.</summary>
     public void OnDigest(Contact from, ClaimDigestFrame digest, Turn turn)
     {
         if (!_keepers.TryGetValue(from.Id, out var keeper))
@@ -57,7 +57,7 @@ internal sealed class ClaimFetcher(ClaimStore store, PeerCounters counters)
         Ask(keeper, turn);
     }
 
-    /// <summary>A keeper has answered. Returns false if it was not asked.</summary>
+    /// <summary>Handles a keeper's response. Returns false if no request to the keeper is pending.</summary>
     public bool OnAnswer(in PeerId from, Turn turn)
     {
         if (!_keepers.TryGetValue(from, out var keeper))
@@ -68,10 +68,10 @@ internal sealed class ClaimFetcher(ClaimStore store, PeerCounters counters)
         return true;
     }
 
-    /// <summary>Gives up a keeper that cannot be reached, or has sent a forged claim.</summary>
+    /// <summary>Stops fetching from a keeper that is unreachable or has sent a forged claim.</summary>
     public void GiveUp(in PeerId keeper) => counters.ClaimDigestsDropped += _keepers.Remove(keeper) ? 1 : 0;
 
-    /// <summary>Gives up the keepers that are silent.</summary>
+    /// <summary>Stops fetching from keepers that have timed out.</summary>
     public void Advance(Instant now)
     {
         if (NextDeadline > now)
@@ -86,7 +86,7 @@ internal sealed class ClaimFetcher(ClaimStore store, PeerCounters counters)
         keeper.Deadline = turn.Now + AnswerWait;
         while (keeper.UnderWay < MaxAtOnce && keeper.Keys.TryDequeue(out var next))
         {
-            // It may have come from another keeper.
+            // Another keeper may have sent the claim meanwhile.
             if (!store.Lacks(next.Key, next.Tag))
                 continue;
 

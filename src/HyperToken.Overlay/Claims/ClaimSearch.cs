@@ -7,27 +7,27 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Claims;
 
-/// <summary>A running request of the application: the keepers of a key are asked to keep a claim, or which claims they keep.</summary>
+/// <summary>A pending request of the application, which stores a claim at the keepers of a key or reads their claims.</summary>
 /// <param name="number">The number by which the application knows the request.</param>
 /// <param name="key">The key.</param>
-/// <param name="claim">The claim to keep, or null if the keepers are only asked.</param>
-/// <param name="radius">The radius of the region in which everybody is asked.</param>
+/// <param name="claim">The claim to store, or null to only read.</param>
+/// <param name="radius">The distance from the key within which all peers are queried.</param>
 /// <param name="now">The current time.</param>
 internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong radius, Instant now) : KeeperSearch(key, now + LookupLimit)
 {
-    /// <summary>The maximum number of answers. Peers can send some without being asked.</summary>
+    /// <summary>The maximum number of responses to store, because peers can send unsolicited ones.</summary>
     private const int MaxAnswers = 2 * KeeperRegion.MaxPeers;
 
     private static readonly TimeSpan LookupLimit = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan AnswerWait = TimeSpan.FromSeconds(3);
 
-    /// <summary>The time that a search gives the last few keepers. Their answers hardly ever add anything.</summary>
+    /// <summary>How long a search waits for the last few keepers. Their responses hardly ever add anything.</summary>
     private static readonly TimeSpan LastAnswerWait = TimeSpan.FromMilliseconds(250);
 
     private readonly List<Claim> _claims = claim is null ? [] : [claim];
     private readonly Dictionary<PeerId, (ClaimOutcome Outcome, IReadOnlyList<Claim> Claims)> _answers = [];
 
-    /// <summary>The peers whose answers count, or null while the lookup is running.</summary>
+    /// <summary>The peers whose responses count, or null while the lookup is running.</summary>
     private PeerId[]? _keepers;
 
     private TimeSpan _overdue;
@@ -42,11 +42,11 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
     /// <summary>The number of peers that were asked in lookups. The keepers are among them.</summary>
     public int Contacts { get; set; }
 
-    /// <summary>The lookup carries the question, so the search waits for the slowest keeper only once.</summary>
+    /// <summary>The request is sent along with the lookup's queries, so the search waits for the slowest keeper only once.</summary>
     public override LookupRegion Region =>
         new(radius, Claim is null ? new FindClaimsFrame(Request, Key) : new KeepClaimFrame(Request, Claim), PlanSet.Claims)
         {
-            // The last keeper has nothing new for a searcher, and has probably just gone.
+            // A read need not wait for the last keeper, which has nothing new and has probably just left.
             NeedsEverybody = Claim is not null,
         };
 
@@ -54,7 +54,7 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
     {
         get
         {
-            // A lookup that takes too long leaves it open who the keepers are.
+            // If the lookup has timed out, the keepers are unknown, so all responses count.
             var answers = (_keepers ?? [.. _answers.Keys]).Where(_answers.ContainsKey).Select(keeper => _answers[keeper]).ToList();
             var keepers = answers.Count(answer => answer.Claims.Any(IsWanted));
             var counted = Math.Min(keepers, ClaimResult.MaxKeepers);
@@ -68,7 +68,9 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
         }
     }
 
-    /// <summary>Sets the keepers when the lookup has found them. The answers of others do not count, but their claims do.</summary>
+    /// <summary>
+    /// Sets the keepers that the lookup has found. Responses from other peers are not counted, but the claims in them are used.
+    /// </summary>
     public void Await(IEnumerable<PeerId> keepers, Instant now)
     {
         Deadline = now + AnswerWait;
@@ -76,16 +78,16 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
         Awaited.UnionWith(_keepers.Where(keeper => !_answers.ContainsKey(keeper)));
     }
 
-    /// <summary>Shortens the wait once most keepers have answered. Only an author needs the answers of all.</summary>
+    /// <summary>Shortens the deadline of a read once most keepers have responded. Only a write needs all responses.</summary>
     public override void Continue(Turn turn)
     {
         if (Claim is null && _keepers is not null && LookupPace.AreEnough(_keepers.Count(_answers.ContainsKey), _keepers.Length))
             Deadline = Instant.Min(Deadline, turn.Now + LastAnswerWait);
     }
 
-    /// <summary>Processes a keeper's answer. Returns false if a claim is forged, which is the keeper's fault.</summary>
+    /// <summary>Processes a keeper's response. Returns false if a claim is forged, which is the keeper's fault.</summary>
     /// <param name="from">The keeper.</param>
-    /// <param name="outcome">What became of the claim to keep.</param>
+    /// <param name="outcome">Whether the keeper has stored the claim, or why not.</param>
     /// <param name="kept">The claims that the keeper has.</param>
     /// <param name="date">The current date.</param>
     public bool OnAnswer(in PeerId from, ClaimOutcome outcome, IReadOnlyList<Claim> kept, DateTimeOffset date)
@@ -98,7 +100,7 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
             if (other.Key != Key)
                 return false;
 
-            // Two claims prove the contradiction, so nobody has to verify a third. If keepers know different ends, the latest counts.
+            // Two claims prove the conflict, so a third is not verified. If keepers report different expiry dates, the latest counts.
             var same = _claims.FindIndex(other.SaysTheSameAs);
             if (same < 0 ? _claims.Count == 2 : _claims[same] == Claim || _claims[same].UntilSeconds >= other.UntilSeconds)
                 continue;
@@ -115,37 +117,39 @@ internal sealed class ClaimSearch(uint number, PeerId key, Claim? claim, ulong r
         return true;
     }
 
-    /// <summary>Whether an answer is expected: a keeper's first one, or that of a peer that the lookup may still find to be one.</summary>
+    /// <summary>Whether a response is expected: the first from a keeper, or from any peer while the lookup is running.</summary>
     public bool Expects(in PeerId from) => !_answers.ContainsKey(from) && (_keepers is null ? _answers.Count < MaxAnswers : Awaited.Contains(from));
 
     /// <summary>
-    /// Whether a keeper has the claim that was made or found, and until its end. Otherwise a single keeper could pretend that all of them
-    /// keep a claim for longer than they do.
+    /// Whether a keeper's claim matches the claim that was made or found, and lasts at least as long. Otherwise a single keeper could
+    /// pretend that all keepers store a claim for longer than they do.
     /// </summary>
     private bool IsWanted(Claim kept) =>
         (Claim is null ? _claims : [Claim]).Exists(wanted => kept.SaysTheSameAs(wanted) && kept.UntilSeconds >= wanted.UntilSeconds);
 }
 
-/// <summary>What the keepers of a key say.</summary>
+/// <summary>The combined responses of a key's keepers.</summary>
 /// <param name="Key">The key.</param>
-/// <param name="Claims">No claim, one, or two that contradict each other. After a claim was made, it is the first.</param>
+/// <param name="Claims">No claim, one claim, or two conflicting claims. A claim that this request made comes first.</param>
 /// <param name="Keepers">
-/// The number of peers that keep the claim until its end, or one of them if there are two. There may be more than
-/// <see cref="MaxKeepers"/>, but no more are counted.
+/// The number of peers that keep the claim until it expires. In a conflict, either claim counts. The number is capped at
+/// <see cref="MaxKeepers"/>.
 /// </param>
-/// <param name="Answers"><paramref name="Keepers"/> and the number of peers that have answered that they do not keep it.</param>
+/// <param name="Answers"><paramref name="Keepers"/> plus the number of peers that responded without the claim.</param>
 public sealed record ClaimResult(PeerId Key, IReadOnlyList<Claim> Claims, int Keepers, int Answers)
 {
-    /// <summary>The number of peers that are enough to keep the claims of a key. All networks that have as many peers have as many keepers.</summary>
+    /// <summary>The target number of keepers for a key. Every network with at least this many peers reaches it.</summary>
     public const int MaxKeepers = 20;
 
-    /// <summary>Why peers did not keep the claim that was made: the most frequent reason, or null if nobody has refused it.</summary>
+    /// <summary>The most frequent reason why keepers rejected the new claim, or null if none rejected it.</summary>
     public ClaimOutcome? Refusal { get; init; }
 
-    /// <summary>The number of peers that were asked, most of them only for others.</summary>
+    /// <summary>The number of peers that were queried, most of them only for closer contacts.</summary>
     internal int Contacts { get; init; }
 
-    /// <summary>How long ago a claim has ended that a keeper still has. This peer's clock is ahead of the keeper's by at least as much.</summary>
+    /// <summary>
+    /// The time since the expiry of a claim that a keeper still has. This peer's clock is ahead of the keeper's by at least this much.
+    /// </summary>
     internal TimeSpan Overdue { get; init; }
 
     /// <summary>Whether two claims contradict each other.</summary>

@@ -7,13 +7,15 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Claims;
 
-/// <summary>Asks the keepers of keys on behalf of the application. If this peer is one of them, its own exchange answers too.</summary>
+/// <summary>Queries keepers on behalf of the application. If this peer is a keeper itself, its own exchange responds too.</summary>
 internal sealed class ClaimSearches(PeerId self, ClaimExchange own, KeeperRounds rounds, ConflictNews news, LookupStarter lookups, PeerCounters counters)
     : KeeperSearches<ClaimSearch>(lookups, LookupPurpose.Claim)
 {
     private uint _lastNumber;
 
-    /// <summary>Asks the keepers of a key for its claims, and to keep <paramref name="claim"/> if there is one. Returns the search's number.</summary>
+    /// <summary>
+    /// Starts a search that reads the claims of a key, and stores <paramref name="claim"/> if there is one. Returns the search's number.
+    /// </summary>
     public uint Start(in PeerId key, Claim? claim, Turn turn)
     {
         var search = new ClaimSearch(++_lastNumber, key, claim, rounds.RegionIn(turn.Neighbours).Radius, turn.Now);
@@ -30,7 +32,7 @@ internal sealed class ClaimSearches(PeerId self, ClaimExchange own, KeeperRounds
         return search.Number;
     }
 
-    /// <summary>Handles a keeper's answer. Returns false if a claim in it is forged.</summary>
+    /// <summary>Handles a keeper's response. Returns false if a claim in it is forged.</summary>
     public bool OnKeptClaims(Contact from, KeptClaimsFrame reply, Turn turn)
     {
         if (SearchOf(reply.Request) is not { } search || !search.Expects(from.Id))

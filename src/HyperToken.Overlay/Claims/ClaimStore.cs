@@ -6,20 +6,20 @@ using HyperToken.Overlay.Records;
 namespace HyperToken.Overlay.Claims;
 
 /// <summary>
-/// The claims that a peer keeps for everybody: up to two that contradict each other for each key, until they end.
+/// The claims that a peer stores as a keeper until they expire: one for each key, or two that conflict.
 /// <list type="bullet">
-/// <item><description>A claim is never replaced by another. Two prove the contradiction, so a third is refused.</description></item>
-/// <item><description>Nothing is removed because it is old, and an author who has too many claims gets no more: otherwise authors
-/// could write until their own first claim is gone, and then contradict it in secret.</description></item>
+/// <item><description>A claim is never replaced by another. Two prove the conflict, so a third is rejected.</description></item>
+/// <item><description>Claims are not evicted by age, and new claims of an author at the limit are rejected. Otherwise authors could flush
+/// out their own first claim, and then contradict it undetected.</description></item>
 /// <item><description>Cheap checks come first and the signature last. A claim that is already kept is not verified again.</description></item>
 /// </list>
 /// </summary>
 internal sealed class ClaimStore
 {
-    /// <summary>The longest time that a claim may have left. Clocks differ a little, so it is more than authors may ask for.</summary>
+    /// <summary>The maximum remaining lifetime. It exceeds the limit for authors to allow for clock skew.</summary>
     public static readonly TimeSpan MaxTimeLeft = Claim.MaxLifetime + TimeSpan.FromDays(1);
 
-    /// <summary>The time before its end from which a claim yields to another one. An author whose clock is ahead believes that it has ended.</summary>
+    /// <summary>This close to its expiry, a claim may be replaced by another: an author whose clock is ahead sees it as expired.</summary>
     private static readonly TimeSpan Yielding = ConflictNews.ClockDifference;
 
     private const int AnswersPerSecond = 500;
@@ -28,7 +28,9 @@ internal sealed class ClaimStore
     private readonly PeerCounters _counters;
     private readonly CheckBudget _neighbours = new();
 
-    /// <summary>A new keeper fetches all claims at once. As each costs an answer, a neighbour cannot cause checks at will.</summary>
+    /// <summary>
+    /// A larger budget for fetched claims, because a new keeper fetches all at once. A neighbour cannot spend it with unsolicited claims.
+    /// </summary>
     private readonly CheckBudget _answers;
     private readonly CheckBudget _authors;
     private readonly KeeperStore<KeptClaims, DateTimeOffset> _kept;
@@ -49,12 +51,12 @@ internal sealed class ClaimStore
     /// <summary>The total length of the claims.</summary>
     public long Bytes => _kept.Bytes;
 
-    /// <summary>The date at which the first claim ends, or null if there is none.</summary>
+    /// <summary>The earliest expiry of a claim, or null if the store is empty.</summary>
     public DateTimeOffset? NextEnd => _kept.NextEnd;
 
     public IEnumerable<(PeerId Key, KeptClaims Kept)> All => _kept.All;
 
-    /// <summary>Returns the keys whose claims have changed since the last call, with what is kept for them now.</summary>
+    /// <summary>Returns the keys whose claims have changed since the last call, each with its current claims.</summary>
     public IReadOnlyList<(PeerId Key, IReadOnlyList<Claim> Claims)> TakeChanges()
     {
         if (_changed.Count == 0)
@@ -65,17 +67,17 @@ internal sealed class ClaimStore
         return changes;
     }
 
-    /// <summary>Returns the claims of a key that have not ended: none, one, or two that contradict each other.</summary>
+    /// <summary>Returns the unexpired claims of a key: none, one, or two that conflict.</summary>
     public IReadOnlyList<Claim> Find(in PeerId key, DateTimeOffset date) => _kept.Find(key)?.LeftAt(date) ?? [];
 
-    /// <summary>Whether another keeper has a claim that this one should have, too.</summary>
+    /// <summary>Whether this peer should fetch a claim that another keeper lists.</summary>
     public bool Lacks(in PeerId key, ClaimTag tag) =>
         _kept.Find(key) is { } kept ? kept.Tag != tag && kept.Tag != ClaimTag.Conflict : HasRoomFor(key);
 
     /// <summary>Whether a claim of this key could be kept. If not, it is not worth asking for it.</summary>
     public bool HasRoomFor(in PeerId key) => _kept.HasRoomFor(key, length: 0);
 
-    /// <summary>Removes the claims that have ended.</summary>
+    /// <summary>Removes expired claims.</summary>
     public void Advance(DateTimeOffset date)
     {
         while (_kept.TakeEnded(date) is { } ended)
@@ -88,7 +90,7 @@ internal sealed class ClaimStore
         }
     }
 
-    /// <summary>Keeps a claim, or returns the reason why not.</summary>
+    /// <summary>Stores a claim, or returns the reason for rejecting it.</summary>
     /// <param name="claim">The claim, which has not been checked.</param>
     /// <param name="from">The peer that sent it. The check of the signature counts against its budget.</param>
     /// <param name="date">The current date.</param>
@@ -111,8 +113,8 @@ internal sealed class ClaimStore
     }
 
     /// <summary>
-    /// Keeps a claim again that was kept before a restart. It is checked like any other, but only the limits of the whole store count: its
-    /// author and its sender had room for it then.
+    /// Restores a claim after a restart. The claim is validated again, but only the limits of the whole store apply: it has already passed
+    /// the limits for its author and its sender.
     /// </summary>
     public void Restore(Claim claim, DateTimeOffset date)
     {
@@ -138,14 +140,16 @@ internal sealed class ClaimStore
         if (claim.Value.Length > Claim.MaxValueLength)
             return ClaimOutcome.TooLarge;
 
-        // Clocks differ a little, and the claim was under way. So an author may use the shortest lifetime.
+        // Allow for clock skew and transit time, so that a claim with the minimum lifetime is accepted.
         if (claim.Until - date < Claim.MinLifetime / 2)
             return ClaimOutcome.Ended;
 
         return claim.Until - date > MaxTimeLeft ? ClaimOutcome.TooLongLived : null;
     }
 
-    /// <summary>Adds a claim to its key, or replaces the same one that ends earlier. Returns the reason if it cannot be kept.</summary>
+    /// <summary>
+    /// Adds a claim to its key, or renews an equal claim that expires earlier. Returns the reason if the claim is rejected.
+    /// </summary>
     private ClaimOutcome? Keep(Claim claim, Claim[] before, in PeerId from, CheckBudget checks, DateTimeOffset date, Instant now)
     {
         Claim[] others = [.. before.Where(other => !other.SaysTheSameAs(claim) && other.Until - date > Yielding)];
@@ -211,12 +215,11 @@ internal readonly record struct KeptClaims(Claim[] Claims) : IKept<DateTimeOffse
 
     public PeerId Key => Claims[0].Key;
 
-    /// <summary>The date at which the first claim ends.</summary>
+    /// <summary>The earliest expiry of the claims.</summary>
     public DateTimeOffset End => Claims.Min(claim => claim.Until);
 
     public int Length => Claims.Sum(claim => claim.Length);
 
-    /// <summary>Returns the claims that have not ended at a date.</summary>
     public Claim[] LeftAt(DateTimeOffset date) => Array.FindAll(Claims, claim => claim.Until > date);
 }
 
@@ -227,24 +230,24 @@ public enum ClaimOutcome : byte
     /// <summary>The claim is kept.</summary>
     Kept = 1,
 
-    /// <summary>Refused: two other claims are kept for the key.</summary>
+    /// <summary>Rejected: two other claims are kept for the key.</summary>
     Conflict = 2,
 
-    /// <summary>Refused: the claim has ended, or is about to.</summary>
+    /// <summary>Rejected: the claim has expired, or is about to.</summary>
     Ended = 3,
 
-    /// <summary>Refused: the claim ends too late.</summary>
+    /// <summary>Rejected: the claim exceeds the maximum lifetime.</summary>
     TooLongLived = 4,
 
-    /// <summary>Refused: the value is too long.</summary>
+    /// <summary>Rejected: the value is too long.</summary>
     TooLarge = 5,
 
-    /// <summary>Refused: the signature does not match.</summary>
+    /// <summary>Rejected: the signature does not match.</summary>
     BadSignature = 6,
 
-    /// <summary>Refused: there is no room, and no key that is kept is farther from this peer. Leaves have no room at all.</summary>
+    /// <summary>Rejected: the store is full, and holds no key that is farther from this peer. Leaves reject all claims this way.</summary>
     Full = 7,
 
-    /// <summary>Refused: the author has too many claims here, or the author or the sender writes too fast.</summary>
+    /// <summary>Rejected: the author has too many claims here, or the author or the sender writes too fast.</summary>
     Busy = 8,
 }

@@ -9,31 +9,31 @@ using Messages = HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Claims;
 
 /// <summary>
-/// Reports each contradiction to the application once, and broadcasts those that this keeper was among the first to see. All keepers
-/// see a contradiction at about the same time, so the closest one broadcasts first, and the others only if they do not hear of it.
-/// A contradiction is remembered by its two claims, not by their key: otherwise an author could contradict himself for a key that he
-/// has not used yet, and all later contradictions of the key would be no news.
+/// Reports each conflict to the application once, and broadcasts the conflicts that this keeper was among the first to see. All keepers see
+/// a conflict at about the same time, so the closest broadcasts first. The other keepers follow only if no broadcast arrives. A conflict is
+/// identified by its two claims, not by their key. Otherwise an author could stage a conflict on an unused key, and so suppress all later
+/// reports for that key.
 /// </summary>
 internal sealed class ConflictNews(PeerCounters counters, Action<byte[], Turn> broadcast)
 {
-    /// <summary>The time that each keeper leaves to the next closer one.</summary>
+    /// <summary>The delay of a broadcast for each keeper that is closer to the key.</summary>
     private static readonly TimeSpan HeadStart = TimeSpan.FromSeconds(1);
 
     /// <summary>The shortest time between two broadcasts, so that nobody can make a keeper flood the network.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100L);
 
-    /// <summary>The difference between the clocks of two peers that does no harm.</summary>
+    /// <summary>The tolerated clock skew between two peers.</summary>
     public static readonly TimeSpan ClockDifference = TimeSpan.FromSeconds(10);
 
-    /// <summary>Half of the number of remembered contradictions. When the newer half is full, the older one is dropped.</summary>
+    /// <summary>Half of the number of remembered conflicts. When the newer half is full, the older one is dropped.</summary>
     private const int HalfCapacity = 4096;
 
-    /// <summary>The maximum number of contradictions that wait to be broadcast. Others are left to the other keepers.</summary>
+    /// <summary>The maximum number of conflicts queued for broadcast. Further conflicts are left to other keepers.</summary>
     private const int MaxWaiting = 4096;
 
     private readonly PriorityQueue<(Claim First, Claim Second), Instant> _toAnnounce = new();
 
-    /// <summary>The known contradictions, and whether they were broadcast.</summary>
+    /// <summary>The known conflicts, and whether they were broadcast.</summary>
     private Dictionary<(PeerId, PeerId), (bool IsPublic, DateTimeOffset End)> _recent = [];
     private Dictionary<(PeerId, PeerId), (bool IsPublic, DateTimeOffset End)> _earlier = [];
     private Instant _nextAt;
@@ -41,10 +41,10 @@ internal sealed class ConflictNews(PeerCounters counters, Action<byte[], Turn> b
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => _toAnnounce.TryPeek(out _, out var due) ? (due > _nextAt ? due : _nextAt) : Instant.Never;
 
-    /// <summary>Reports a contradiction to the application, unless it was reported before.</summary>
-    /// <param name="first">The one claim.</param>
-    /// <param name="second">The other.</param>
-    /// <param name="isPublic">Whether the contradiction was broadcast.</param>
+    /// <summary>Reports a conflict to the application, unless it was reported before.</summary>
+    /// <param name="first">The first claim.</param>
+    /// <param name="second">The conflicting claim.</param>
+    /// <param name="isPublic">Whether the conflict was broadcast.</param>
     /// <param name="date">The current date.</param>
     /// <param name="output">Receives the signal.</param>
     public void Found(Claim first, Claim second, bool isPublic, DateTimeOffset date, IPeerOutput output)
@@ -57,7 +57,7 @@ internal sealed class ConflictNews(PeerCounters counters, Action<byte[], Turn> b
         }
         else if (isPublic && !known.IsPublic)
         {
-            // Only what both the application and everybody else know is no news any more.
+            // Use the earlier expiry: only until then do both the application and the network know of the conflict.
             end = known.End < end ? known.End : end;
         }
         else
@@ -68,15 +68,14 @@ internal sealed class ConflictNews(PeerCounters counters, Action<byte[], Turn> b
         Remember(first, second, isPublic, end);
     }
 
-    /// <summary>Remembers a contradiction that was broadcast before a restart.</summary>
+    /// <summary>Remembers a conflict that was broadcast before a restart.</summary>
     public void Restore(Claim first, Claim second) => Remember(first, second, isPublic: true, EndOf(first, second));
 
-    /// <summary>Whether a contradiction was broadcast.</summary>
     public bool IsPublic(Claim first, Claim second, DateTimeOffset date) => Find(first, second, date) is { IsPublic: true };
 
-    /// <summary>Broadcasts a contradiction, unless somebody else does so before.</summary>
-    /// <param name="first">The one claim.</param>
-    /// <param name="second">The other.</param>
+    /// <summary>Schedules the broadcast of a conflict. It is skipped if another keeper broadcasts first.</summary>
+    /// <param name="first">The first claim.</param>
+    /// <param name="second">The conflicting claim.</param>
     /// <param name="closer">The number of keepers that are closer to the key.</param>
     /// <param name="date">The current date.</param>
     /// <param name="now">The current time.</param>
@@ -91,7 +90,7 @@ internal sealed class ConflictNews(PeerCounters counters, Action<byte[], Turn> b
             counters.ClaimConflictsUntold++;
     }
 
-    /// <summary>Does what is due.</summary>
+    /// <summary>Broadcasts the conflicts that are due.</summary>
     public void Advance(DateTimeOffset date, Turn turn)
     {
         while (NextDeadline <= turn.Now)
@@ -107,8 +106,8 @@ internal sealed class ConflictNews(PeerCounters counters, Action<byte[], Turn> b
     }
 
     /// <summary>
-    /// Returns what is remembered of a contradiction, or null if it is news. Just before it ends, the same contradiction is
-    /// news if it now lasts longer: otherwise somebody could contradict himself for a minute, and later in secret.
+    /// Returns the state of a known conflict, or null if the conflict is new. Shortly before its expiry, a conflict with renewed claims
+    /// counts as new. Otherwise an author could stage a one-minute conflict, and later repeat it unreported.
     /// </summary>
     private (bool IsPublic, DateTimeOffset End)? Find(Claim first, Claim second, DateTimeOffset date)
     {
@@ -127,7 +126,7 @@ internal sealed class ConflictNews(PeerCounters counters, Action<byte[], Turn> b
         _recent[NameOf(first, second)] = (isPublic, end);
     }
 
-    /// <summary>Names a contradiction, whichever claim comes first and however long the claims last.</summary>
+    /// <summary>Identifies a conflict regardless of the order and the expiry of its claims.</summary>
     private static (PeerId, PeerId) NameOf(Claim first, Claim second)
     {
         var (one, other) = (first.Statement, second.Statement);
@@ -137,7 +136,7 @@ internal sealed class ConflictNews(PeerCounters counters, Action<byte[], Turn> b
     private static DateTimeOffset EndOf(Claim first, Claim second) => first.Until < second.Until ? first.Until : second.Until;
 }
 
-/// <summary>The payload of the broadcast of a contradiction.</summary>
+/// <summary>Encodes and decodes the payload that announces a conflict.</summary>
 internal static class Contradiction
 {
     private static readonly ConditionalWeakTable<EnvelopeBody, Claim[]> Shared = [];
@@ -146,12 +145,12 @@ internal static class Contradiction
         new Messages.Contradiction { Claims = { claims.Select(ClaimFrameCodec.ToMessage) } }.ToByteArray();
 
     /// <summary>
-    /// Reads a broadcast. Peers of one process that share it also share the claims, so each signature is verified once, and not by
-    /// thousands of simulated peers. Returns an empty array if the broadcast names no two claims that contradict each other.
+    /// Parses a broadcast, and returns an empty array unless it has two conflicting claims. Peers of one process share the result, so each
+    /// signature is verified once, and not by thousands of simulated peers.
     /// </summary>
     public static Claim[] Read(EnvelopeBody broadcast) => Shared.GetValue(broadcast, static body => Read(body.Payload) ?? []);
 
-    /// <summary>Reads a payload. Returns null if it names no two claims that contradict each other. Their signatures are not checked.</summary>
+    /// <summary>Parses a payload, and returns null unless it has two conflicting claims. Their signatures are not verified.</summary>
     public static Claim[]? Read(ReadOnlyMemory<byte> payload)
     {
         try

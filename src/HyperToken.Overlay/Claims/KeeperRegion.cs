@@ -4,9 +4,9 @@ using HyperToken.Overlay.Strategy;
 namespace HyperToken.Overlay.Claims;
 
 /// <summary>
-/// The part of the id space around a key whose peers keep the claims of that key: as much as 20 of them are expected in. Anybody can
-/// make ids that are closer to one key than all others. If only the 20 closest peers kept its claims, 20 such ids could hide them.
-/// A region has its honest peers however many others crowd in it.
+/// The range of ids around a key in which all peers keep the key's claims. It is sized to hold 20 peers on average. This defends against
+/// Sybil attacks: an attacker can generate 20 ids that are closest to a key, and could hide its claims if only the closest peers kept them.
+/// A range keeps its honest peers however many hostile ids enter it.
 /// </summary>
 /// <param name="Density">The expected number of keepers in the whole id space, as estimated by one peer.</param>
 internal readonly record struct KeeperRegion(double Density)
@@ -15,8 +15,8 @@ internal readonly record struct KeeperRegion(double Density)
     public const int MaxPeers = 5 * ClaimResult.MaxKeepers;
 
     /// <summary>
-    /// The number of peers expected in the part that is searched. It is smaller than the part that keeps the claims: each peer has its own
-    /// estimate, and a search should only ask peers that the author has asked, too.
+    /// The expected number of peers in the range that a search reads. That range is smaller than the range that an author writes to,
+    /// because peers estimate the density differently, and a search should query only peers that the author has reached.
     /// </summary>
     private const double Searched = 0.6 * ClaimResult.MaxKeepers;
 
@@ -31,7 +31,9 @@ internal readonly record struct KeeperRegion(double Density)
 
     private const double TwoTo64 = 18446744073709551616.0;
 
-    /// <summary>The region of a peer that knows too little to estimate a density. It contains nobody, so only the 20 closest peers are keepers.</summary>
+    /// <summary>
+    /// The empty range, for a peer with too few contacts to estimate the density. Only the 20 closest peers are then keepers.
+    /// </summary>
     public static KeeperRegion None => new(double.PositiveInfinity);
 
     /// <summary>The distance from the key, in its first 64 bits, within which an author asks all peers to keep a claim.</summary>
@@ -51,7 +53,8 @@ internal readonly record struct KeeperRegion(double Density)
         if (known.Length <= Sample)
             return None;
 
-        // A peer knows all of its closest neighbours, but not all of those that keep claims among the others.
+        // A peer knows all of its closest neighbours, but not all keepers beyond them. So estimate from all contacts, and scale by the
+        // keepers' share.
         var share = (double)known.Count(contact => contact.Plans.HasFlag(PlanSet.Claims)) / known.Length;
         var distances = Array.ConvertAll(known, contact => self.DistanceTo(contact.Id));
         return new KeeperRegion(distances.Select(distance => distance.BucketIndex).Distinct().Min(bucket => Without(bucket, distances)) * share / Bias);
@@ -60,7 +63,7 @@ internal readonly record struct KeeperRegion(double Density)
     /// <summary>Returns the expected number of keepers that are closer to a key than a peer.</summary>
     public double ExpectedCloser(in PeerId key, in PeerId than) => key.DistanceTo(than).Prefix / TwoTo64 * Density;
 
-    /// <summary>Whether a peer is in the region of a key.</summary>
+    /// <summary>Whether a peer is in the range of a key.</summary>
     public bool Contains(in PeerId key, in PeerId peer) => ExpectedCloser(key, peer) < ClaimResult.MaxKeepers;
 
     /// <summary>Whether a peer should keep the claims of a key.</summary>
@@ -71,8 +74,8 @@ internal readonly record struct KeeperRegion(double Density)
         closer < ClaimResult.MaxKeepers || Contains(key, peer);
 
     /// <summary>
-    /// Returns a peer's place among the keepers of a key. It is the number of closer ones, unless there are far more of them than
-    /// chance explains: then they may be hostile and silent, and the place is the one that the peer would have without them.
+    /// Returns a peer's rank among the keepers of a key, which is normally the number of closer keepers. If there are far more than
+    /// expected, they may be hostile and silent, so the rank is the expected number instead.
     /// </summary>
     public int RankOf(in PeerId key, in PeerId peer, int closer)
     {

@@ -7,13 +7,12 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Claims;
 
 /// <summary>
-/// Keepers compare what they keep, so that claims survive their authors and the first keepers, and contradictions are found after a
-/// partition. In each round, a keeper sends one neighbour a list of the keys that both should keep. The neighbour asks for what it
-/// lacks.
+/// Anti-entropy between keepers, so that claims outlive their authors and first keepers, and conflicts are found after a partition. In each
+/// round, a keeper sends one neighbour a digest of the keys that both should keep. The neighbour fetches the claims that it lacks.
 /// <list type="bullet">
-/// <item><description>A neighbour that is new, or has returned, comes first. It gets only the keys to which this keeper is closest or second,
-/// so a newcomer gets each key from two keepers and not from all.</description></item>
-/// <item><description>The others follow one by one, the one whose turn was longest ago first.</description></item>
+/// <item><description>A new or reconnected neighbour comes first. It gets only the keys for which this peer is one of the two closest
+/// keepers, so that not all keepers list each key.</description></item>
+/// <item><description>The other neighbours follow one by one, least recently compared first.</description></item>
 /// </list>
 /// </summary>
 internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
@@ -21,10 +20,10 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
     /// <summary>The time between two rounds.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
-    /// <summary>The time between two lists for newcomers.</summary>
+    /// <summary>The interval between digests for newcomers.</summary>
     public static readonly TimeSpan NewcomerInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>The time after which the routing table is searched for newcomers. Several often come together.</summary>
+    /// <summary>The delay before the routing table is searched for newcomers, because several often join together.</summary>
     private static readonly TimeSpan SearchInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>The number of neighbours to compare with: those closest to this peer that can keep claims.</summary>
@@ -40,7 +39,7 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
-    /// <summary>There may be new neighbours, or the first claim to keep.</summary>
+    /// <summary>Schedules a search for newcomers after the neighbours have changed or a claim was stored.</summary>
     public void Changed(Instant now)
     {
         if (_roundAt == Instant.Never)
@@ -49,7 +48,7 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
         NextDeadline = Instant.Min(NextDeadline, now + SearchInterval);
     }
 
-    /// <summary>A peer has connected. If it has started again since the last list, it may have lost its claims, and counts as new.</summary>
+    /// <summary>A peer that has restarted since its last digest may have lost its claims, so it counts as a newcomer.</summary>
     public void OnLinkOpened(Contact peer, Instant now)
     {
         if (!_compared.TryGetValue(peer.Id, out var last) || last.Sequence >= peer.Sequence)
@@ -62,7 +61,7 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
     /// <inheritdoc cref="ClaimSettings.HasRegions"/>
     public bool HasRegions { get; init; } = true;
 
-    /// <summary>Returns the region around each key in which this peer expects its keepers.</summary>
+    /// <summary>Returns the range around each key in which this peer expects the keepers.</summary>
     public KeeperRegion RegionIn(PeerNeighbours neighbours)
     {
         Read(neighbours.Table);
@@ -73,13 +72,13 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
     public int RankFor(in PeerId key, PeerNeighbours neighbours) =>
         RegionIn(neighbours).RankOf(key, self, CountCloser(key, self, Around(neighbours), int.MaxValue));
 
-    /// <summary>Sends the lists that are due.</summary>
+    /// <summary>Sends the digests that are due.</summary>
     public void Advance(ClaimStore store, Turn turn)
     {
         if (NextDeadline > turn.Now)
             return;
 
-        // A leaf knows nobody to compare with. Others keep the same claims.
+        // A leaf has no neighbours to compare with. Other keepers hold the same claims.
         if (store.Count == 0 || turn.Neighbours.IsLeaf)
         {
             (_roundAt, NextDeadline) = (Instant.Never, Instant.Never);
@@ -124,14 +123,14 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
         if (ReferenceEquals(_table, table))
             return;
 
-        // Peers of version 0.1 keep no claims, so the neighbours are looked for among more contacts.
+        // Peers of version 0.1 keep no claims, so select the neighbours from a larger set of contacts.
         _table = table;
         var closest = table.Closest(self, KeeperRegion.Contacts, skipSuspects: true);
         _around = [.. closest.Where(contact => contact.Plans.HasFlag(PlanSet.Claims)).Take(Neighbours)];
         _region = HasRegions ? KeeperRegion.Of(self, closest) : KeeperRegion.None;
     }
 
-    /// <summary>Lists the keys that both should keep. Returns false if there are none.</summary>
+    /// <summary>Sends a digest of the keys that both this peer and the contact should keep. Returns false if there are none.</summary>
     private bool SendDigest(Contact to, Func<PeerId, bool> isWanted, ClaimStore store, Contact[] around, KeeperRegion region, IPeerOutput output)
     {
         var shared = new List<(PeerId Key, ClaimTag Tag)>(store.Count);
@@ -150,10 +149,10 @@ internal sealed class KeeperRounds(PeerId self, PeerCounters counters)
         return shared.Count > 0;
     }
 
-    /// <summary>Whether this keeper is among the first of a key, which list it for newcomers.</summary>
+    /// <summary>Whether this peer is one of a key's closest keepers, which list the key for newcomers.</summary>
     private bool IsFirst(in PeerId key, Contact newcomer, Contact[] around, KeeperRegion region)
     {
-        // Most keys are ruled out by the first few contacts. Only a crowd around a key needs an exact count.
+        // The first few contacts rule out most keys. An exact count is needed only to detect too many ids around a key.
         var isNear = region.ExpectedCloser(key, self) < KeepersForNewcomers;
         var closer = CountCloser(key, self, around, isNear ? int.MaxValue : KeepersForNewcomers, except: newcomer);
         return region.RankOf(key, self, closer) < KeepersForNewcomers;

@@ -5,13 +5,13 @@ using HyperToken.Overlay.Peer;
 namespace HyperToken.Overlay.Keepers;
 
 /// <summary>
-/// A peer's running searches of one kind. Each looks up the keepers of a key, asks them, and collects their answers until a deadline.
-/// <see cref="Records.LeafLocator"/> and <see cref="Claims.ClaimSearches"/> decide whom to ask and which answers count.
+/// A peer's running searches of one kind. Each looks up the keepers of a key, queries them, and collects their responses until a deadline.
+/// <see cref="Records.LeafLocator"/> and <see cref="Claims.ClaimSearches"/> decide which peers to query and which responses count.
 /// </summary>
 internal abstract class KeeperSearches<TSearch>(LookupStarter lookups, LookupPurpose purpose)
     where TSearch : KeeperSearch
 {
-    /// <summary>The maximum number of searches at a time. Further ones are refused and counted.</summary>
+    /// <summary>The maximum number of searches at a time. Further ones are rejected and counted.</summary>
     public const int MaxSearches = 64;
 
     private readonly Dictionary<ulong, TSearch> _byRequest = [];
@@ -67,7 +67,9 @@ internal abstract class KeeperSearches<TSearch>(LookupStarter lookups, LookupPur
         lookups.Start(purpose, search.Key, width, turn.Neighbours, turn.Output, search.Region);
     }
 
-    /// <summary>Continues a search after its lookup, an answer, a failure or a deadline. It ends when it waits for nothing more.</summary>
+    /// <summary>
+    /// Continues a search after its lookup, a response, a failure or a deadline. The search ends when nothing is pending.
+    /// </summary>
     protected void Continue(TSearch search, Turn turn)
     {
         search.Continue(turn);
@@ -87,7 +89,7 @@ internal abstract class KeeperSearch(PeerId key, Instant deadline)
 {
     public PeerId Key { get; } = key;
 
-    /// <summary>The number of the search's latest lookup. Questions and answers carry it.</summary>
+    /// <summary>The number of the search's latest lookup. Requests and responses carry it.</summary>
     public uint Request { get; set; }
 
     /// <summary>The time at which the search stops waiting.</summary>
@@ -100,9 +102,9 @@ internal abstract class KeeperSearch(PeerId key, Instant deadline)
 
     public bool IsWaiting => IsLookingUp || Awaited.Count > 0;
 
-    /// <summary>The region whose peers get the question during the lookup, or null if all are asked afterwards.</summary>
+    /// <summary>The range of ids whose peers get the request during the lookup, or null if all get it afterwards.</summary>
     public virtual LookupRegion? Region => null;
 
-    /// <summary>Asks more keepers or moves the deadline, if the answers so far call for it.</summary>
+    /// <summary>Queries more keepers or moves the deadline, depending on the responses so far.</summary>
     public abstract void Continue(Turn turn);
 }

@@ -3,12 +3,12 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Overlay.Keepers;
 
 /// <summary>
-/// The values that a peer keeps for others: one for each key, until it ends. A full store makes room by removing the keys farthest
-/// from the peer's id, because searches find their other keepers first. The owner decides which value a key gets:
-/// in <see cref="Records.RecordStore"/> the newest wins, and in <see cref="Claims.ClaimStore"/> contradictions stay.
+/// The values that a peer keeps for other peers: one for each key, until it expires. A full store evicts the keys farthest from the peer's
+/// id, because searches find their other keepers first. The owner decides which value a key gets: in <see cref="Records.RecordStore"/> the
+/// newest wins, and in <see cref="Claims.ClaimStore"/> conflicting claims both stay.
 /// </summary>
 /// <typeparam name="TValue">The value of a key.</typeparam>
-/// <typeparam name="TTime">The clock by which values end: the peer's own time for records, the date for claims.</typeparam>
+/// <typeparam name="TTime">The type of the expiry: the peer's own time for records, the date for claims.</typeparam>
 internal sealed class KeeperStore<TValue, TTime>(PeerId self, int maxKeys, long maxBytes)
     where TValue : struct, IKept<TTime>
     where TTime : struct, IComparable<TTime>
@@ -30,15 +30,15 @@ internal sealed class KeeperStore<TValue, TTime>(PeerId self, int maxKeys, long 
     /// <summary>The total length of the values.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>The time at which the first value ends, or null if there is none.</summary>
+    /// <summary>The earliest expiry of a value, or null if the store is empty.</summary>
     public TTime? NextEnd { get; private set; }
 
     public IEnumerable<(PeerId Key, TValue Value)> All => _byKey.Select(static pair => (pair.Key, pair.Value.Value));
 
-    /// <summary>Returns the value of a key, even if it has ended, or null.</summary>
+    /// <summary>Returns the value of a key, even if it has expired, or null.</summary>
     public TValue? Find(in PeerId key) => _byKey.TryGetValue(key, out var kept) ? kept.Value : null;
 
-    /// <summary>Whether a value of this length fits, if the key's present value and all farther keys may go.</summary>
+    /// <summary>Whether a value of this length fits after replacing the key's current value and evicting all farther keys.</summary>
     public bool HasRoomFor(in PeerId key, int length)
     {
         var (keys, bytes) = Find(key) is { } replaced ? (Count, Bytes + length - replaced.Length) : (Count + 1, Bytes + length);
@@ -58,7 +58,7 @@ internal sealed class KeeperStore<TValue, TTime>(PeerId self, int maxKeys, long 
     }
 
     /// <summary>Adds or replaces the value of a key. The caller has checked <see cref="HasRoomFor"/>.</summary>
-    /// <returns>The values of other keys that were removed to make room.</returns>
+    /// <returns>The evicted values of other keys.</returns>
     public List<TValue> Set(TValue value)
     {
         var entry = new Entry(value.Key, self.DistanceTo(value.Key), value.End, value.Length);
@@ -77,7 +77,7 @@ internal sealed class KeeperStore<TValue, TTime>(PeerId self, int maxKeys, long 
         return displaced;
     }
 
-    /// <summary>Removes and returns the first value that has ended, or null.</summary>
+    /// <summary>Removes and returns the first expired value, or null.</summary>
     public TValue? TakeEnded(TTime now) => NextEnd?.CompareTo(now) <= 0 ? Take(_byEnd.Min!) : null;
 
     private TValue Take(Entry entry)

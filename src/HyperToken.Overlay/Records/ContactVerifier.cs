@@ -29,7 +29,7 @@ internal sealed class ContactVerifier
 
     /// <summary>Removes unacceptable contacts from a frame.</summary>
     /// <param name="from">The sender. Frames from peers of the same process are not checked.</param>
-    /// <param name="frame">The frame as it came.</param>
+    /// <param name="frame">The frame as received.</param>
     /// <param name="now">The current time.</param>
     /// <returns>The filtered frame, or null if a contact in it is forged, which is the sender's fault.</returns>
     public Frame? Check(Contact from, Frame frame, Instant now)

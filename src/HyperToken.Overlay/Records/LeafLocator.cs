@@ -8,8 +8,8 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Records;
 
 /// <summary>
-/// Finds the supernodes of a leaf through its locate record. Every received record is verified. If a record cannot have been
-/// stored in good faith, the link to its sender is closed.
+/// Finds the supernodes of a leaf through its locate record. Every received record is verified. If an honest peer could not have stored a
+/// record, the link to its sender is closed.
 /// </summary>
 internal sealed class LeafLocator : KeeperSearches<LocateSearch>
 {
@@ -27,8 +27,8 @@ internal sealed class LeafLocator : KeeperSearches<LocateSearch>
     public ContactVerifier? Verifier { get; init; }
 
     /// <summary>
-    /// Returns what this peer knows of a leaf without a search. The list is empty if a recent search found nothing, and null if
-    /// a search is needed.
+    /// Returns the cached or stored supernodes of a leaf. The list is empty if a recent search found nothing, and null if a search is
+    /// needed.
     /// </summary>
     public IReadOnlyList<Contact>? Known(in PeerId leaf, Instant now)
     {
@@ -58,8 +58,8 @@ internal sealed class LeafLocator : KeeperSearches<LocateSearch>
         turn.Signal(new LocateCompleted(number, new LocateResult(leaf, [], 0, 0)));
     }
 
-    /// <summary>Processes an answer from a peer that may store the record.</summary>
-    /// <returns>False if the answer is invalid, which is the sender's fault.</returns>
+    /// <summary>Processes a response from a peer that may store the record.</summary>
+    /// <returns>False if the response is invalid, which is the sender's fault.</returns>
     public bool OnFindReply(Contact from, FindRecordReplyFrame reply, Turn turn)
     {
         if (SearchOf(reply.Request) is not { } search || !search.Awaited.Remove(from.Id))

@@ -49,7 +49,7 @@ internal sealed class LocatePublisher
         _sequence = incarnation << SequenceBits;
     }
 
-    /// <summary>The leaf's plans and abilities.</summary>
+    /// <summary>The leaf's plans and capabilities.</summary>
     public PlanSet Plans { get; init; }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
@@ -104,7 +104,7 @@ internal sealed class LocatePublisher
         return true;
     }
 
-    /// <summary>Processes a peer's answer to a request to store the record.</summary>
+    /// <summary>Processes a peer's response to a request to store the record.</summary>
     public void OnStoreReply(Contact from, StoreReplyFrame reply, Instant now)
     {
         if (reply.Request != _sequence || !_asked.Remove(from.Id))
@@ -160,7 +160,7 @@ internal sealed class LocatePublisher
             turn.Send(keeper, new StoreFrame(_sequence, record));
     }
 
-    /// <summary>Evaluates the answers. If fewer than half of the peers store the record, it is published again soon.</summary>
+    /// <summary>Evaluates the responses. If fewer than half of the peers store the record, it is published again soon.</summary>
     private void CountAnswers(Instant now)
     {
         GiveUpWaiting();

@@ -25,7 +25,7 @@ internal sealed class LocateRecord
     /// <summary>The supernode that forwards messages to the leaf.</summary>
     public Contact Primary => _supernodes[0];
 
-    /// <summary>The leaf's plans and abilities. Nobody but its supernodes knows its contact record.</summary>
+    /// <summary>The leaf's plans and capabilities. They are repeated here because only its supernodes know its contact record.</summary>
     public PlanSet Plans { get; }
 
     /// <summary>Creates a leaf's record. If the addresses are too long to fit, the last standbys are left out.</summary>
@@ -36,7 +36,7 @@ internal sealed class LocateRecord
     /// <param name="sequence">A number higher than that of the leaf's last record, restarts included.</param>
     /// <param name="timeToLive">The record's time to live, 1 ms to <see cref="SignedRecord.MaxTimeToLive"/>.</param>
     /// <param name="keys">The leaf's key, or null for a peer without keys.</param>
-    /// <param name="plans">The leaf's plans and abilities.</param>
+    /// <param name="plans">The leaf's plans and capabilities.</param>
     /// <exception cref="ArgumentException">An argument is invalid.</exception>
     public static SignedRecord Create(
         in PeerId leaf, IReadOnlyList<Contact> supernodes, ulong sequence, TimeSpan timeToLive, KeyPair? keys, PlanSet plans = PlanSet.None)

@@ -8,8 +8,8 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Records;
 
 /// <summary>
-/// A search for one leaf. It looks up the leaf's id, then asks the closest supernodes for the leaf's record. If none of them
-/// has it, it asks as many more. The best record wins.
+/// A search for one leaf. It looks up the leaf's id, then asks the closest supernodes for the leaf's record. If none of them has the
+/// record, it asks the next closest. The best record wins.
 /// </summary>
 internal sealed class LocateSearch(PeerId leaf, Instant now) : KeeperSearch(leaf, now + Limit)
 {
@@ -43,7 +43,9 @@ internal sealed class LocateSearch(PeerId leaf, Instant now) : KeeperSearch(leaf
 
     public void Consider(SignedRecord record, LocateRecord located) => (Record, Supernodes, _plans) = (record, located.Supernodes, located.Plans);
 
-    /// <summary>Processes the contacts that a keeper knows. A server that has missed the lookup's query may be among them.</summary>
+    /// <summary>
+    /// Takes the target's plans from a keeper's contacts. The target is among them if it is a server that missed the lookup's query.
+    /// </summary>
     public void OnContacts(IReadOnlyList<Contact> known) => _plans = known.FirstOrDefault(contact => contact.Id == Key)?.Plans ?? _plans;
 
     /// <summary>Processes the result of the lookup. The contacts it found will be asked, closest first.</summary>
@@ -61,7 +63,7 @@ internal sealed class LocateSearch(PeerId leaf, Instant now) : KeeperSearch(leaf
             _toAsk.Enqueue(contact);
     }
 
-    /// <summary>Asks the next contacts if those before had no record.</summary>
+    /// <summary>Queries the next contacts if the previous ones had no record.</summary>
     public override void Continue(Turn turn)
     {
         // A record stored by this peer does not end the search, because others may have a newer one.
@@ -88,13 +90,13 @@ internal sealed class LocateSearch(PeerId leaf, Instant now) : KeeperSearch(leaf
 /// entry. Empty if nothing was found.
 /// </param>
 /// <param name="Queries">The number of queries sent, in the lookup and for the record.</param>
-/// <param name="Rounds">The lookup's longest chain of answers, or 0 if no contact answered.</param>
+/// <param name="Rounds">The lookup's longest chain of responses, or 0 if no contact answered.</param>
 public sealed record LocateResult(PeerId Leaf, IReadOnlyList<Contact> Supernodes, int Queries, int Rounds)
 {
-    /// <summary>Whether a way to the leaf was found.</summary>
+    /// <summary>Whether a route to the leaf was found.</summary>
     public bool Found => Supernodes.Count > 0;
 
-    /// <summary>The plans and abilities of the peer that was searched for, as far as it has told them.</summary>
+    /// <summary>The plans and capabilities of the peer that was searched for, as far as they are known.</summary>
     internal PlanSet Plans { get; init; }
 }
 

@@ -7,8 +7,8 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Records;
 
 /// <summary>
-/// Everything a peer does with records: it stores those of others, publishes its own while it is a leaf, and uses records to
-/// find leaves.
+/// A peer's feature for records. It stores the records of other peers, publishes its own record while the peer is a leaf, and uses records
+/// to find leaves.
 /// </summary>
 internal sealed class RecordExchange : IPeerFeature
 {
@@ -46,7 +46,7 @@ internal sealed class RecordExchange : IPeerFeature
     /// <summary>Verifies the contacts in records, or null if peers do not sign anything.</summary>
     public ContactVerifier? Verifier { get; init; }
 
-    /// <summary>The peer's own plans and abilities, which it publishes while it is a leaf.</summary>
+    /// <summary>The peer's own plans and capabilities, which it publishes while it is a leaf.</summary>
     public PlanSet Plans { get; init; }
 
     public LeafLocator Locator => _locator ??= new LeafLocator(_settings, _store, _lookups, _counters, _onLocated) { Verifier = Verifier };
@@ -165,30 +165,30 @@ public enum StoreOutcome : byte
     /// <summary>The record was stored already, and its time to live starts again.</summary>
     Renewed = 2,
 
-    /// <summary>Refused: a record with a higher sequence number is stored.</summary>
+    /// <summary>Rejected: a record with a higher sequence number is stored.</summary>
     Older = 3,
 
-    /// <summary>Refused: a different record with the same sequence number is stored.</summary>
+    /// <summary>Rejected: a different record with the same sequence number is stored.</summary>
     Conflict = 4,
 
-    /// <summary>Refused: there is no room, and too few stored records are farther from this peer.</summary>
+    /// <summary>Rejected: the store is full, and too few stored records are farther from this peer.</summary>
     Full = 5,
 
-    /// <summary>Refused: the record is longer than this peer accepts.</summary>
+    /// <summary>Rejected: the record is longer than this peer accepts.</summary>
     TooLarge = 6,
 
-    /// <summary>Refused: the record's time to live is longer than this peer accepts.</summary>
+    /// <summary>Rejected: the record's time to live is longer than this peer accepts.</summary>
     TooLongLived = 7,
 
-    /// <summary>Refused: the record is unsigned, and this peer accepts only signed records or already stores a signed one.</summary>
+    /// <summary>Rejected: the record is unsigned, and this peer accepts only signed records or already stores a signed one.</summary>
     Unsigned = 8,
 
-    /// <summary>Refused: the signature does not match the record and its public key.</summary>
+    /// <summary>Rejected: the signature does not match the record and its public key.</summary>
     BadSignature = 9,
 
-    /// <summary>Refused: the record's id is not the hash of its public key.</summary>
+    /// <summary>Rejected: the record's id is not the hash of its public key.</summary>
     KeyMismatch = 10,
 
-    /// <summary>Refused: this version does not know the kind of record.</summary>
+    /// <summary>Rejected: this version does not know the kind of record.</summary>
     UnknownKind = 11,
 }

@@ -8,7 +8,7 @@ namespace HyperToken.Overlay.Records;
 /// The records that a peer stores for others: at most one per key, until its time to live ends.
 /// <list type="bullet">
 /// <item><description>The record with the higher sequence number wins. The same record again renews the stored one, and a different record
-/// with the same number is refused. A signed record replaces an unsigned one of the same or a lower number, never the other way
+/// with the same number is rejected. A signed record replaces an unsigned one of the same or a lower number, never the other way
 /// round.</description></item>
 /// <item><description>Cheap checks come first and the signature last. A record that is already stored is not verified again.</description></item>
 /// </list>

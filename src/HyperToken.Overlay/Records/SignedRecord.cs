@@ -76,7 +76,7 @@ public sealed class SignedRecord
 
     internal uint TimeToLiveMillis { get; }
 
-    /// <summary>Separates these signatures from all others: nothing else that the key signs begins with these bytes.</summary>
+    /// <summary>Domain separation: nothing else that the key signs begins with these bytes.</summary>
     private static ReadOnlySpan<byte> Domain => "hypertoken record v1\0"u8;
 
     /// <summary>Creates a record and signs it.</summary>
