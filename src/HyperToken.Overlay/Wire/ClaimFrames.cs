@@ -6,7 +6,7 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Overlay.Wire;
 
 /// <summary>Asks the receiver to keep a claim.</summary>
-/// <param name="Request">The request number, which the answer repeats.</param>
+/// <param name="Request">The request number, which the response repeats.</param>
 /// <param name="Claim">The claim as its author signed it.</param>
 internal sealed record KeepClaimFrame(ulong Request, Claim Claim) : Frame
 {
@@ -14,7 +14,7 @@ internal sealed record KeepClaimFrame(ulong Request, Claim Claim) : Frame
 }
 
 /// <summary>Asks for the claims of a key.</summary>
-/// <param name="Request">The request number, which the answer repeats.</param>
+/// <param name="Request">The request number, which the response repeats.</param>
 /// <param name="Key">The key.</param>
 internal sealed record FindClaimsFrame(ulong Request, PeerId Key) : Frame
 {
@@ -31,7 +31,7 @@ internal sealed record KeptClaimsFrame(ulong Request, ClaimOutcome Outcome, IRea
 }
 
 /// <summary>Lists claims that the sender keeps and the receiver should keep, too.</summary>
-/// <param name="Keys">Each key with what is kept for it: at least one, at most <see cref="MaxKeys"/>.</param>
+/// <param name="Keys">Each key with the tag of its claims: at least one, at most <see cref="MaxKeys"/>.</param>
 internal sealed record ClaimDigestFrame(IReadOnlyList<(PeerId Key, ClaimTag Tag)> Keys) : Frame
 {
     public const int MaxKeys = 1024;

@@ -3,7 +3,7 @@ using Google.Protobuf;
 
 namespace HyperToken.Overlay.Wire;
 
-/// <summary>Goes through the fields of a protobuf message where they are. The generated parser would copy each of them.</summary>
+/// <summary>Iterates over the fields of a protobuf message in place. The generated parser would copy each of them.</summary>
 internal ref struct FieldReader(ReadOnlySpan<byte> bytes)
 {
     private const int MaxNumberBytes = 10;
@@ -22,10 +22,12 @@ internal ref struct FieldReader(ReadOnlySpan<byte> bytes)
     /// <summary>The position after the field.</summary>
     public int End { get; private set; }
 
-    /// <summary>Whether all fields were read. If <see cref="MoveNext"/> has failed before, the message is malformed.</summary>
+    /// <summary>
+    /// Whether all fields were read. If this is false after <see cref="MoveNext"/> has returned false, the message is malformed.
+    /// </summary>
     public readonly bool IsAtEnd => End == _bytes.Length;
 
-    /// <summary>The field's content. A number of fixed length comes as content.</summary>
+    /// <summary>The bytes of a length-delimited, fixed32 or fixed64 field.</summary>
     public readonly ReadOnlySpan<byte> Content => _bytes[_start..End];
 
     /// <summary>Returns the content as a part of the memory that holds the message.</summary>
@@ -36,7 +38,7 @@ internal ref struct FieldReader(ReadOnlySpan<byte> bytes)
     {
         var at = End;
 
-        // The generated parser, which peers of version 0.1 use, reads other fields from numbers out of range, or none.
+        // Reject field numbers out of range. The generated parser of version 0.1 would misread them as other fields, or read none.
         if (!TryReadNumber(ref at, out var tag) || tag >> 3 is 0 or > MaxField)
             return false;
 

@@ -33,7 +33,7 @@ public static class FrameCodec
     /// <summary>The default limit for a frame's length in bytes: 1 MiB of payload plus headers.</summary>
     public const int DefaultMaxFrameBytes = (1 << 20) + 4096;
 
-    /// <summary>The maximum number of contacts in one answer. A frame with more is malformed.</summary>
+    /// <summary>The maximum number of contacts in one response. A frame with more is malformed.</summary>
     public const int MaxContacts = 255;
 
     /// <summary>The maximum number of streams in a digest or a fetch. A frame with more is malformed.</summary>
@@ -158,7 +158,7 @@ public static class FrameCodec
 
     /// <summary>Decodes a frame. It never throws on invalid input.</summary>
     /// <param name="encoded">The bytes. A frame from a stream has all of them in its head.</param>
-    /// <param name="maxFrameBytes">The maximum length. Longer frames are refused.</param>
+    /// <param name="maxFrameBytes">The maximum length. Longer frames are rejected.</param>
     /// <param name="frame">The frame, if the result is <see cref="FrameError.None"/>.</param>
     public static FrameError TryDecode(in EncodedFrame encoded, int maxFrameBytes, out Frame? frame)
     {

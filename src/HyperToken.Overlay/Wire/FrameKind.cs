@@ -88,7 +88,9 @@ public enum FrameKind : byte
     /// <summary>Answers a FindRecord. Protobuf.</summary>
     FindRecordReply = 29,
 
-    /// <summary>Asks the receiver to keep a claim. Protobuf. Only peers with <see cref="Strategy.PlanSet.Claims"/> know this and the following.</summary>
+    /// <summary>
+    /// Asks the receiver to keep a claim. Protobuf. All frames about claims require <see cref="Strategy.PlanSet.Claims"/>.
+    /// </summary>
     KeepClaim = 32,
 
     /// <summary>Asks for the claims of a key. Fixed layout.</summary>
@@ -100,9 +102,11 @@ public enum FrameKind : byte
     /// <summary>Lists claims that the receiver should keep, too. Fixed layout.</summary>
     ClaimDigest = 35,
 
-    /// <summary>Replay and cursors. Protobuf. Only peers that say so in their hello know it.</summary>
+    /// <summary>Replay and cursors. Protobuf. Sent only to peers that advertise support in their hello.</summary>
     Log = 36,
 
-    /// <summary>Subscriptions, and objects for their subscribers alone. Protobuf. Only peers that say so in their hello know it.</summary>
+    /// <summary>
+    /// Subscriptions, and objects addressed to subscribers. Protobuf. Sent only to peers that advertise support in their hello.
+    /// </summary>
     Session = 37,
 }

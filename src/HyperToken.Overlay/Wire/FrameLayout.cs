@@ -69,7 +69,7 @@ public readonly record struct EncodedFrame(ReadOnlyMemory<byte> Head, ReadOnlyMe
     public Frame? Decoded { get; init; }
 }
 
-/// <summary>The reason why a frame was refused. Errors are counted by reason, and each one ends the link to the sender.</summary>
+/// <summary>The reason why a frame was rejected. Errors are counted by reason, and each one ends the link to the sender.</summary>
 public enum FrameError
 {
     /// <summary>The frame is valid.</summary>

@@ -24,35 +24,35 @@ public sealed record HelloFrame(Contact Contact) : Frame
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.Hello;
 
-    /// <summary>The additions to version 1 that the sender accepts over this link.</summary>
+    /// <summary>The extensions to protocol version 1 that the sender accepts over this link.</summary>
     internal LinkAbilities Abilities { get; init; }
 }
 
 /// <summary>
-/// The additions to version 1 that a peer accepts over a link. Its contact record cannot say so: older peers pass records on
-/// without the fields that they do not know. The values are on the wire.
+/// The extensions to protocol version 1 that a peer accepts over a link. They cannot be in the contact record, because older peers drop
+/// unknown fields when they forward a record. The values are on the wire.
 /// </summary>
 [Flags]
 internal enum LinkAbilities : ulong
 {
     None = 0,
 
-    /// <summary>Several messages in one envelope. Other peers get them one by one.</summary>
+    /// <summary>Several messages in one envelope. Peers without this flag get them one by one.</summary>
     Packs = 1,
 
-    /// <summary><see cref="LogFrame"/>. Other peers are not asked.</summary>
+    /// <summary><see cref="LogFrame"/>. Peers without this flag get no log requests.</summary>
     Log = 2,
 
-    /// <summary><see cref="SessionFrame"/>. Other peers get selective topics by broadcast.</summary>
+    /// <summary><see cref="SessionFrame"/>. Peers without this flag get selective topics by broadcast.</summary>
     Sessions = 4,
 
-    /// <summary>The hand-over of a log that leaves. Other peers are not asked.</summary>
+    /// <summary>The hand-over of a departing node's log. Peers without this flag are offered none.</summary>
     HandOver = 8,
 
-    /// <summary>Operators' requests about subscriptions. Other peers are not asked.</summary>
+    /// <summary>Operators' requests about subscriptions. Peers without this flag get none.</summary>
     Steering = 16,
 
-    /// <summary>Acknowledgements that wait for other frames. Other peers hold their next pack back until they have one.</summary>
+    /// <summary>Delayed acknowledgements. Peers without this flag hold back their next pack until the acknowledgement arrives.</summary>
     LateAcks = 32,
 
     All = Packs | Log | Sessions | HandOver | Steering | LateAcks,
@@ -63,21 +63,21 @@ internal enum LinkAbilities : ulong
     ClosedCluster = 64,
 }
 
-/// <summary>A packet between the topics of two peers. Only peers with <see cref="LinkAbilities.Sessions"/> know it.</summary>
+/// <summary>A packet between the topic components of two peers. It requires <see cref="LinkAbilities.Sessions"/>.</summary>
 internal sealed record SessionFrame(Messages.SessionPacket Packet) : Frame
 {
     public override FrameKind Kind => FrameKind.Session;
 }
 
 /// <summary>Asks whether the receiver is alive.</summary>
-/// <param name="Request">The request number, which the answer repeats.</param>
+/// <param name="Request">The request number, which the response repeats.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PingFrame(ulong Request) : Frame
 {
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.Ping;
 
-    /// <summary>A ping whose answer is not tracked. Its arrival alone shows that the contact is alive.</summary>
+    /// <summary>A ping whose response is not tracked. The response's arrival alone shows that the contact is alive.</summary>
     internal static PingFrame Untracked { get; } = new(0);
 }
 
@@ -91,13 +91,15 @@ public sealed record PongFrame(ulong Request) : Frame
 }
 
 /// <summary>Asks for the contacts closest to an id (Maymounkov and Mazières 2002, section 2.3).</summary>
-/// <param name="Request">The request number, which the answer repeats. It identifies the lookup.</param>
+/// <param name="Request">The request number, which the response repeats. It identifies the lookup.</param>
 /// <param name="Target">The id to search for.</param>
 /// <param name="Count">The number of contacts to return, 1 to 255.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FindNodeFrame(ulong Request, PeerId Target, int Count) : Frame
 {
-    /// <summary>The request number that belongs to no lookup, and asks for the newest record of the target itself, which may be a leaf.</summary>
+    /// <summary>
+    /// A reserved request number outside any lookup. It requests the newest record of the target itself, which may be a leaf.
+    /// </summary>
     internal const ulong RecordRequest = 0;
 
     /// <inheritdoc />
@@ -142,7 +144,7 @@ public readonly record struct HopHeader(
     /// <summary>The highest age that a header can hold, in seconds. Older messages carry this value.</summary>
     public const byte MaxAge = 127;
 
-    /// <summary>Tree plan: the receiver serves only these peers, or all if it is null. Only peers with a region are sent one.</summary>
+    /// <summary>Tree plan: the peers that the receiver serves, or null for all. A scope is sent only to peers with a region.</summary>
     internal RegionScope? Scope { get; init; }
 
     /// <summary>Returns the header for the next hop.</summary>
@@ -162,9 +164,9 @@ public sealed record RouteFrame(MessageId Id, PeerId Target, byte TimeToLive, En
     public override FrameKind Kind => FrameKind.Route;
 }
 
-/// <summary>Reports what became of a routed message. It travels back along the message's path.</summary>
+/// <summary>Reports the outcome of a routed message. It travels back along the message's path.</summary>
 /// <param name="Id">The message's id.</param>
-/// <param name="Outcome">What became of the message.</param>
+/// <param name="Outcome">Whether the message was delivered.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RouteResultFrame(MessageId Id, RouteOutcome Outcome) : Frame
 {
@@ -172,7 +174,7 @@ public sealed record RouteResultFrame(MessageId Id, RouteOutcome Outcome) : Fram
     public override FrameKind Kind => FrameKind.RouteResult;
 }
 
-/// <summary>What became of a routed message. The values are on the wire.</summary>
+/// <summary>The outcome of a routed message. The values are on the wire.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum RouteOutcome : byte
 {

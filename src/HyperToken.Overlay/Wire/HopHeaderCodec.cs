@@ -6,8 +6,9 @@ using HyperToken.Overlay.Strategy;
 namespace HyperToken.Overlay.Wire;
 
 /// <summary>
-/// Encodes and decodes the part of a broadcast frame that changes from hop to hop: prefix 2, plan 1, time to live 1, hops 1, flags 1,
-/// height 2, message id 16. A scope may follow: the number of excluded regions 1, or 0 for one included region, and 4 for each region.
+/// Encodes and decodes the part of a broadcast frame that changes from hop to hop. The fields and their lengths in bytes are: prefix 2,
+/// plan 1, time to live 1, hops 1, flags 1, height 2, message id 16. A scope may follow. Its first byte is the number of excluded regions,
+/// or 0 for one included region. Each region then takes 4 bytes.
 /// </summary>
 internal static class HopHeaderCodec
 {
@@ -18,7 +19,7 @@ internal static class HopHeaderCodec
     /// <summary>The flag that asks for the number of peers reached. The remaining bits hold the age.</summary>
     private const byte WantsReachFlag = 1;
 
-    /// <summary>The bit of the height that announces a scope. The flags have no room for it.</summary>
+    /// <summary>The bit of the height field that marks a scope. The flags byte has no free bit.</summary>
     private const ushort HasScopeBit = 0x8000;
 
     public static int LengthOf(in HopHeader header) => header.Scope is { } scope ? OffsetOf(scope.Regions.Length) : FixedBytes;

@@ -5,25 +5,27 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Wire;
 
-/// <summary>A request or an answer between the logs of two peers. Only peers with <see cref="LinkAbilities.Log"/> know it.</summary>
+/// <summary>A request or a response between the logs of two peers. It requires <see cref="LinkAbilities.Log"/>.</summary>
 internal sealed record LogFrame(LogMessage Message) : Frame
 {
-    /// <summary>The most heads or numbers in one frame. They fit into the smallest frame that a peer may allow.</summary>
+    /// <summary>
+    /// The maximum number of heads or sequence numbers in a frame. That many fit the smallest frame limit that a peer may set.
+    /// </summary>
     public const int MaxItems = 512;
 
-    /// <summary>The most heads, and the most ranges, in one hand-over.</summary>
+    /// <summary>The maximum number of heads, and of ranges, in one hand-over.</summary>
     public const int MaxHandOverItems = MaxItems / 2;
 
-    /// <summary>The most peers with a file that one frame names.</summary>
+    /// <summary>The maximum number of peers with a log file that one frame lists.</summary>
     public const int MaxFiles = 8;
 
-    /// <summary>The most gaps in one cursor.</summary>
+    /// <summary>The maximum number of gaps in one cursor.</summary>
     public const int MaxGaps = 64;
 
-    /// <summary>The most lineages that a cursor names as merged.</summary>
+    /// <summary>The maximum number of merged lineages that a cursor lists.</summary>
     public const int MaxAbsorbed = 16;
 
-    /// <summary>The longest name of a node, a topic or a subscription.</summary>
+    /// <summary>The maximum length of the name of a node, a topic or a subscription.</summary>
     public const int MaxNameLength = 256;
 
     public override FrameKind Kind => FrameKind.Log;

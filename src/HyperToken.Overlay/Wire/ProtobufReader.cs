@@ -2,7 +2,7 @@ using Google.Protobuf;
 
 namespace HyperToken.Overlay.Wire;
 
-/// <summary>Reads protobuf messages from others, who may have sent anything.</summary>
+/// <summary>Parses untrusted protobuf messages.</summary>
 internal static class ProtobufReader
 {
     /// <summary>Reads a whole message with its generated parser. Returns null if it is malformed.</summary>
@@ -20,9 +20,9 @@ internal static class ProtobufReader
     }
 
     /// <summary>
-    /// Reads a whole message with its generated parser, except for one field of bytes, which stays where it is. Returns null if the message
-    /// is malformed. If it has parts that only the generated parser knows, that reads the field too, and <paramref name="content"/> is
-    /// null.
+    /// Parses a message with its generated parser, but returns one bytes field in <paramref name="content"/> without copying it. If the
+    /// encoding is one that only the generated parser handles, that parser reads the field too, and <paramref name="content"/> is null.
+    /// Returns null if the message is malformed.
     /// </summary>
     public static TMessage? TryParseAround<TMessage>(
         MessageParser<TMessage> parser, ReadOnlyMemory<byte> bytes, int field, out ReadOnlyMemory<byte>? content)
@@ -52,7 +52,9 @@ internal static class ProtobufReader
         }
     }
 
-    /// <summary>Reads the next field: a number, or content that has a length. A number of fixed length comes as content.</summary>
+    /// <summary>
+    /// Reads the next field. A varint is returned as the number; length-delimited and fixed-width fields are returned as content.
+    /// </summary>
     public static bool TryReadField(ref ReadOnlyMemory<byte> bytes, out ulong field, out ulong number, out ReadOnlyMemory<byte> content)
     {
         var reader = new FieldReader(bytes.Span);

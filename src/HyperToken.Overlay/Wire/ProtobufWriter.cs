@@ -5,8 +5,8 @@ using System.Text;
 namespace HyperToken.Overlay.Wire;
 
 /// <summary>
-/// Writes fields of a protobuf message straight into a frame. Generated classes need an object for each nested message and
-/// list, which was most of the garbage of a busy peer.
+/// Writes fields of a protobuf message straight into a frame. Generated classes allocate an object for each nested message and list, which
+/// would be most of a busy peer's garbage.
 /// </summary>
 internal ref struct ProtobufWriter(Span<byte> bytes)
 {
@@ -16,13 +16,13 @@ internal ref struct ProtobufWriter(Span<byte> bytes)
 
     private Span<byte> _rest = bytes;
 
-    /// <summary>The length of a number in bytes.</summary>
+    /// <summary>The length of a varint in bytes.</summary>
     public static int LengthOf(ulong number) => (BitOperations.Log2(number | 1) / 7) + 1;
 
-    /// <summary>The length of a field with a number below 16, as <see cref="WriteField(int, ulong)"/> writes it.</summary>
+    /// <summary>The length of a varint field with a field number below 16, as <see cref="WriteField(int, ulong)"/> writes it.</summary>
     public static int LengthOfField(ulong number) => number == 0 ? 0 : 1 + LengthOf(number);
 
-    /// <summary>The length of a field with a number below 16 whose content has a length of its own.</summary>
+    /// <summary>The length of a length-delimited field with a field number below 16.</summary>
     public static int LengthOfContent(int contentLength) => 1 + LengthOf((ulong)contentLength) + contentLength;
 
     /// <summary>The length of a field as <see cref="WriteFixed"/> writes it.</summary>
@@ -73,7 +73,7 @@ internal ref struct ProtobufWriter(Span<byte> bytes)
         Write((ulong)length);
     }
 
-    /// <summary>Writes a number alone, as in a packed list.</summary>
+    /// <summary>Writes a varint without a tag, as in a packed list.</summary>
     public void Write(ulong number)
     {
         var length = 0;
@@ -84,7 +84,7 @@ internal ref struct ProtobufWriter(Span<byte> bytes)
         _rest = _rest[length..];
     }
 
-    /// <summary>Returns the next bytes, for content that others write.</summary>
+    /// <summary>Reserves the next bytes for the caller to fill.</summary>
     public Span<byte> Reserve(int length)
     {
         var taken = _rest[..length];

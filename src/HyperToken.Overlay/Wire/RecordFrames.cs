@@ -7,7 +7,7 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Wire;
 
 /// <summary>Asks the receiver to keep a record.</summary>
-/// <param name="Request">The request number, which the answer repeats.</param>
+/// <param name="Request">The request number, which the response repeats.</param>
 /// <param name="Record">The record as its owner signed it.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoreFrame(ulong Request, SignedRecord Record) : Frame
@@ -27,7 +27,7 @@ public sealed record StoreReplyFrame(ulong Request, StoreOutcome Outcome) : Fram
 }
 
 /// <summary>Asks for the record of a key and for the contacts closest to that key.</summary>
-/// <param name="Request">The request number, which the answer repeats.</param>
+/// <param name="Request">The request number, which the response repeats.</param>
 /// <param name="RecordKind">The kind of record, never 0.</param>
 /// <param name="Key">The id that the record belongs to.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -5,7 +5,7 @@ namespace HyperToken.Overlay.Wire;
 /// <summary>The peers that one tree of a broadcast has to reach: those of one region, or all but those of some regions.</summary>
 internal sealed record RegionScope
 {
-    /// <summary>The most regions that a scope can leave out.</summary>
+    /// <summary>The maximum number of regions that a scope can exclude.</summary>
     public const int MaxExcluded = 16;
 
     private readonly RegionId[] _regions;
@@ -28,7 +28,7 @@ internal sealed record RegionScope
 
 internal static class RegionScopes
 {
-    /// <summary>Whether a tree has to reach the peers of a region. One without a scope has to reach all.</summary>
+    /// <summary>Whether a tree has to reach the peers of a region. A tree without a scope has to reach all peers.</summary>
     public static bool Includes(this RegionScope? scope, RegionId region) =>
         scope is null || scope.Regions.Contains(region) != scope.IsExclusion;
 }

@@ -20,8 +20,8 @@ public readonly record struct SequenceRange(ulong First, ulong Last);
 public readonly record struct StreamRanges(StreamId Stream, uint AgeMillis, IReadOnlyList<SequenceRange> Ranges)
 {
     /// <summary>
-    /// The age of the newest message in milliseconds, or 0 if the ages differ by a second at most. A peer that has started in
-    /// between needs it.
+    /// The age of the newest message in milliseconds, or 0 if the ages differ by a second at most. A peer needs it if it started between
+    /// the oldest and the newest message.
     /// </summary>
     public uint NewestAgeMillis { get; init; }
 }

@@ -5,7 +5,7 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Wire;
 
-/// <summary>A leaf attaches to a supernode. It repeats this frame as a heartbeat. The answer is a <see cref="RegisteredFrame"/>.</summary>
+/// <summary>A leaf attaches to a supernode. It repeats this frame as a heartbeat. The response is a <see cref="RegisteredFrame"/>.</summary>
 /// <param name="IsPrimary">Whether the leaf wants full payloads, or only the ids of messages.</param>
 /// <param name="Score">The leaf's score, 0 to 1.</param>
 /// <param name="IsEligible">Whether the leaf could become a supernode, because it meets the minimum score and resources.</param>
@@ -41,10 +41,10 @@ public enum RegisterOutcome : byte
     /// <summary>The leaf gets only message ids.</summary>
     Standby = 2,
 
-    /// <summary>The supernode has no room. The answer names others.</summary>
+    /// <summary>The supernode is at capacity. The response lists other supernodes.</summary>
     Full = 3,
 
-    /// <summary>The sender is not a supernode. The answer names the ones it knows.</summary>
+    /// <summary>The sender is not a supernode. The response lists the supernodes that it knows.</summary>
     NotSupernode = 4,
 }
 
@@ -99,7 +99,7 @@ public sealed record InviteFrame(bool IsUrgent) : Frame
     public override FrameKind Kind => FrameKind.Invite;
 }
 
-/// <summary>A candidate asks a supernode for confirmation. The answer is a <see cref="ConfirmFrame"/>.</summary>
+/// <summary>A candidate asks a supernode for confirmation. The response is a <see cref="ConfirmFrame"/>.</summary>
 /// <param name="Score">The candidate's score, 0 to 1.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CandidateFrame(float Score) : Frame
@@ -130,7 +130,7 @@ public sealed record ConfirmFrame(bool IsConfirmed) : Frame
 /// </summary>
 internal static class SupernodeFrameCodec
 {
-    /// <summary>The maximum number of supernodes in one answer. A frame with more is malformed.</summary>
+    /// <summary>The maximum number of supernodes in one response. A frame with more is malformed.</summary>
     public const int MaxOthers = 16;
 
     /// <summary>The maximum number of leaves that a supernode may report.</summary>

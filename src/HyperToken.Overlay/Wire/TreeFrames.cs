@@ -22,7 +22,7 @@ public sealed record AckFrame(MessageId Id, ushort Height, ushort Load, uint? Re
     /// <inheritdoc />
     public override FrameKind Kind => FrameKind.Ack;
 
-    /// <summary>Whether the link may keep the frame for a moment, to send it with others. This is not on the wire.</summary>
+    /// <summary>Whether the link may delay the frame briefly to batch it with other frames. This is not on the wire.</summary>
     internal bool MayWait { get; init; }
 }
 
@@ -55,7 +55,7 @@ public sealed record WantFrame(MessageId Id) : Frame
     public override FrameKind Kind => FrameKind.Want;
 }
 
-/// <summary>Tree plan: asks a peer that has a message to serve a subtree. The answer is an <see cref="AckFrame"/>.</summary>
+/// <summary>Tree plan: asks a peer that has a message to serve a subtree. The response is an <see cref="AckFrame"/>.</summary>
 /// <param name="Id">The message's id.</param>
 /// <param name="Point">Any id within the subtree.</param>
 /// <param name="Length">The number of leading bits that all ids of the subtree share with <paramref name="Point"/>, 0 to 256.</param>
