@@ -42,7 +42,7 @@ public readonly record struct Instant(long Micros) : IComparable<Instant>
     /// <summary>The later of two instants.</summary>
     internal static Instant Max(Instant left, Instant right) => left > right ? left : right;
 
-    /// <summary>Returns the date, if the host's time origin has the given one.</summary>
+    /// <summary>Converts the instant to a date, given the date of the host's time origin.</summary>
     internal DateTimeOffset ToDate(DateTimeOffset origin) => origin + (this - Zero);
 
     /// <summary>The earliest of several instants, or <see cref="Never"/> if there are none.</summary>

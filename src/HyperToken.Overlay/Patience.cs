@@ -1,8 +1,8 @@
 namespace HyperToken.Overlay;
 
 /// <summary>
-/// An adaptive time-out: a little longer than other peers took to answer lately. On a busy machine every peer is slow.
-/// Repeating questions too early would add work and slow everybody down further.
+/// A time-out that stays a little longer than recent response times. On a busy machine every peer is slow, and early retries would only add
+/// to the load.
 /// </summary>
 internal sealed class Patience
 {
@@ -10,14 +10,14 @@ internal sealed class Patience
     private readonly TimeSpan _most;
     private bool _hasAnswers;
 
-    /// <param name="least">The shortest wait, which is also the first.</param>
-    /// <param name="most">The longest wait.</param>
+    /// <param name="least">The minimum and initial time-out.</param>
+    /// <param name="most">The maximum time-out.</param>
     public Patience(TimeSpan least, TimeSpan most) => (_least, _most, Wait) = (least, most, least);
 
-    /// <summary>The time to wait before asking again.</summary>
+    /// <summary>The time to wait before a retry.</summary>
     public TimeSpan Wait { get; private set; }
 
-    /// <summary>Records how long an answer took. A longer time raises the wait at once, shorter ones lower it gradually.</summary>
+    /// <summary>Records a response time. A longer time raises the time-out at once; shorter times lower it gradually.</summary>
     public void Took(TimeSpan taken)
     {
         var enough = taken * 1.25;
@@ -27,8 +27,8 @@ internal sealed class Patience
     }
 
     /// <summary>
-    /// Records that an answer did not come in time. The real time is unknown, but longer than the wait, so the wait grows. It does not
-    /// if others have answered meanwhile: then this one is silent, and not everybody slow.
+    /// Records that a request timed out. The time-out grows, because the real response time must be longer. It stays the same if other
+    /// responses have arrived meanwhile: then one peer is unresponsive, but the network is not slow.
     /// </summary>
     public void GaveUp()
     {

@@ -1,9 +1,8 @@
 namespace HyperToken.Overlay.Handshake;
 
 /// <summary>
-/// Exponential back-off for dialling. An address that could not be reached is left alone for one second, then for twice as long
-/// after each further failure, up to a limit. Each wait varies by a quarter at random, so that many peers do not return at the
-/// same moment. A successful dial resets it.
+/// Exponential back-off for dialling. An unreachable address is not dialled for one second. The delay doubles with each further failure, up
+/// to a limit. Jitter of 25 % keeps peers from retrying at the same moment. A successful dial resets the delay.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DialBackoff
@@ -11,7 +10,7 @@ public sealed class DialBackoff
     /// <summary>The wait after the first failure.</summary>
     public static readonly TimeSpan First = TimeSpan.FromSeconds(1);
 
-    /// <summary>The longest wait by default, before it is varied at random.</summary>
+    /// <summary>The default maximum delay, before jitter.</summary>
     public static readonly TimeSpan Longest = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<string, (int Failures, Instant Until)> _addresses = [];
@@ -19,7 +18,7 @@ public sealed class DialBackoff
     private readonly RandomSource _random;
 
     /// <param name="capacity">
-    /// The number of addresses to remember, at least 1. When it is full, the address that may be dialled soonest is forgotten.
+    /// The number of addresses to remember, at least 1. Beyond it, the address that may be dialled soonest is evicted.
     /// </param>
     /// <param name="random">The source of randomness.</param>
     public DialBackoff(int capacity, RandomSource random)
@@ -30,7 +29,7 @@ public sealed class DialBackoff
         _random = random;
     }
 
-    /// <summary>The longest wait, before it is varied at random.</summary>
+    /// <summary>The maximum delay, before jitter.</summary>
     public TimeSpan Limit { get; init; } = Longest;
 
     /// <summary>The number of addresses whose last dial failed.</summary>

@@ -4,10 +4,10 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Handshake;
 
 /// <summary>
-/// Proves to both ends of a network link who is at the other end, before anything else is sent (docs/protocol.md, "Handshake").
-/// Each side sends a challenge with the versions it speaks, a fresh nonce and its public key. It answers the other's challenge
-/// with a proof: a signature over both nonces, both ids and its own role on the link. A proof is therefore valid on one link in
-/// one direction, and can be neither replayed nor reflected. In a network with a secret it also shows that its sender knows it.
+/// Mutual authentication of a network link, before anything else is sent (docs/protocol.md, "Handshake"). Each side sends a challenge with
+/// its protocol versions, a fresh nonce and its public key. It answers the other side's challenge with a proof: a signature over both
+/// nonces, both ids and its own role on the link. A proof is therefore valid on one link in one direction, and can be neither replayed nor
+/// reflected. If the network has a secret, the proof also shows that the sender knows the secret.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LinkHandshake
@@ -72,7 +72,7 @@ public sealed class LinkHandshake
     /// <summary>Whether the other side has proven its identity.</summary>
     public bool IsProven => _step == Step.Proven;
 
-    /// <summary>The other side's id. It is only a claim until <see cref="IsProven"/> is true.</summary>
+    /// <summary>The other side's id. It is unverified until <see cref="IsProven"/> is true.</summary>
     public PeerId Remote { get; private set; }
 
     /// <summary>The fingerprint of the secret that the other side has proven; null without one.</summary>
@@ -173,7 +173,7 @@ public sealed class LinkHandshake
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum HandshakeError
 {
-    /// <summary>It did not fail.</summary>
+    /// <summary>The handshake did not fail.</summary>
     None = 0,
 
     /// <summary>A frame was malformed.</summary>
@@ -191,6 +191,6 @@ public enum HandshakeError
     /// <summary>The other side does not own the key it presented, or replayed an old proof.</summary>
     BadProof,
 
-    /// <summary>The other side belongs to another network: it has another secret, or only one of the two sides has one.</summary>
+    /// <summary>The other side belongs to another network: the secrets differ, or only one side has a secret.</summary>
     OtherNetwork,
 }

@@ -13,20 +13,20 @@ public sealed class NetworkSecret
 
     internal const int ProofBytes = HMACSHA256.HashSizeInBytes;
 
-    /// <summary>Whoever has seen one handshake can try out secrets on it afterwards, so every attempt has to cost something.</summary>
+    /// <summary>An eavesdropper can brute-force the secret offline from one handshake, so each guess must be expensive.</summary>
     private const int Iterations = 100_000;
 
     private readonly (byte[] Key, string Fingerprint)[] _keys;
 
     /// <summary>Derives a key from the secret. This takes some hundredths of a second.</summary>
-    /// <param name="text">The secret. Make it with a random generator.</param>
+    /// <param name="text">The secret. It should be randomly generated.</param>
     /// <exception cref="ArgumentException">The secret is too short.</exception>
     public NetworkSecret(string text) => _keys = [Derive(text)];
 
-    /// <summary>For the time in which a network changes its secret: the first is proven to others, and all are accepted.</summary>
+    /// <summary>For rotating the secret: this peer proves the first secret, and accepts all of them.</summary>
     internal NetworkSecret(IEnumerable<string> texts) => _keys = [.. texts.Select(Derive)];
 
-    /// <summary>Tell the secrets apart without revealing them, in their order.</summary>
+    /// <summary>Identifies each secret without revealing it, in the order of the secrets.</summary>
     internal IEnumerable<string> Fingerprints => _keys.Select(each => each.Fingerprint);
 
     /// <summary>Proves knowledge of the secret in one handshake and one direction.</summary>

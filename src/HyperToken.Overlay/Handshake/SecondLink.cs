@@ -2,18 +2,21 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Overlay.Handshake;
 
-/// <summary>Decides which of two open links to the same peer stays. Both ends reach the same verdict without a word about it.</summary>
+/// <summary>Decides which of two open links to the same peer stays. Both ends reach the same verdict without negotiating.</summary>
 internal static class SecondLink
 {
     internal enum Verdict
     {
-        /// <summary>The second link takes the place of the first.</summary>
+        /// <summary>The second link replaces the first.</summary>
         Replaces,
 
         /// <summary>The first link stays.</summary>
         Surplus,
 
-        /// <summary>The second link comes from another machine with the same key. The first stays, or the two would cut each other off for ever.</summary>
+        /// <summary>
+        /// The second link comes from another machine with the same key. The first stays, or the machines would disconnect each other
+        /// forever.
+        /// </summary>
         Twin,
     }
 
@@ -24,7 +27,7 @@ internal static class SecondLink
         if (first.IsDialled != second.IsDialled)
             return first.IsDialled == keepsOwnDial ? Verdict.Surplus : Verdict.Replaces;
 
-        // A peer that connects again comes from the address it had.
+        // A peer that reconnects has the same address as before.
         return !second.IsDialled && second.Remote.Address != first.Remote.Address ? Verdict.Twin : Verdict.Replaces;
     }
 }

@@ -1,6 +1,6 @@
 namespace HyperToken.Overlay.Handshake;
 
-/// <summary>One side's wish for a link that has begun without TLS. The values are on the wire.</summary>
+/// <summary>One side's TLS preference for a link that began without TLS. The values are on the wire.</summary>
 internal enum TlsWish : byte
 {
     Cannot = 0,
@@ -9,14 +9,14 @@ internal enum TlsWish : byte
 }
 
 /// <summary>
-/// Agrees on TLS in the challenges of a <see cref="LinkHandshake"/>. The wish stands at the end of the nonce, as the downgrade mark of
-/// TLS 1.3 does (RFC 8446, 4.1.3). Older peers see a nonce like any other. Both proofs sign both nonces, so nobody can remove a wish.
+/// Negotiates TLS in the challenges of a <see cref="LinkHandshake"/>. The preference is at the end of the nonce, like the downgrade mark of
+/// TLS 1.3 (RFC 8446, 4.1.3). Older peers see an ordinary nonce. Both proofs sign both nonces, so an attacker cannot strip the preference.
 /// </summary>
 internal static class TlsOffer
 {
     private static ReadOnlySpan<byte> Mark => "HT-TLS1"u8;
 
-    /// <summary>Writes a wish over the last eight bytes of a nonce.</summary>
+    /// <summary>Overwrites the last eight bytes of a nonce with a preference.</summary>
     public static void Write(Span<byte> nonce, TlsWish wish)
     {
         if (wish == TlsWish.Cannot)
@@ -26,7 +26,7 @@ internal static class TlsOffer
         nonce[^1] = (byte)wish;
     }
 
-    /// <summary>Whether both sides go on with TLS: both can, and at least one wants to.</summary>
+    /// <summary>Whether the link upgrades to TLS: both sides support it, and at least one prefers it.</summary>
     public static bool IsAgreed(ReadOnlySpan<byte> nonce, ReadOnlySpan<byte> otherNonce)
     {
         var (own, other) = (Read(nonce), Read(otherNonce));

@@ -5,7 +5,7 @@ using HyperToken.Overlay.Strategy;
 namespace HyperToken.Overlay.Identity;
 
 /// <summary>
-/// What one peer knows about another: its id, its address and its abilities. Contacts are immutable, so routing tables, lookups
+/// The record of a peer: its id, its address and its capabilities. Contacts are immutable, so routing tables, lookups
 /// and thousands of simulated peers can share one object.
 /// </summary>
 public sealed class Contact
@@ -91,7 +91,7 @@ public sealed class Contact
     /// </summary>
     internal RegionId Region { get; private init; }
 
-    /// <summary>Separates these signatures from all others: nothing else that the key signs begins with these bytes.</summary>
+    /// <summary>Domain separation: nothing else that the key signs begins with these bytes.</summary>
     private static ReadOnlySpan<byte> Domain => "hypertoken contact v1\0"u8;
 
     /// <summary>Creates the next version of the record with another mode. Only the peer itself may call this.</summary>
@@ -107,7 +107,7 @@ public sealed class Contact
         new(said, new ContactProof(publicKey, signature));
 
     /// <summary>Creates a signed record of a peer on a network. When the peer's mode changes, its next version is signed as well.</summary>
-    /// <param name="keys">The peer's key, from which its id follows. The key must live as long as the peer.</param>
+    /// <param name="keys">The peer's key, from which its id is derived. The key must live as long as the peer.</param>
     /// <param name="address">
     /// The address at which the peer accepts links: a URL of at most 256 characters, or <see cref="NoAddress"/>.
     /// </param>
@@ -129,8 +129,8 @@ public sealed class Contact
         && PeerId.FromPublicKey(proof.PublicKey.Span) == Id
         && KeyPair.Verify(proof.PublicKey.Span, SignedBytes(), proof.Signature.Span);
 
-    /// <summary>Chooses the record to use for the peer at the other end of a link after it has sent a new one.</summary>
-    /// <param name="told">The record it has sent.</param>
+    /// <summary>Chooses between this record and a new record that the same peer has sent over a link.</summary>
+    /// <param name="told">The received record.</param>
     /// <returns>
     /// The newer of the two records. Null if the new one names another peer, or lacks a valid signature although the old one is
     /// signed.

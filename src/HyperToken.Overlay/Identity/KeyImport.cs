@@ -2,12 +2,10 @@ using System.Security.Cryptography;
 
 namespace HyperToken.Overlay.Identity;
 
-/// <summary>Hands keys to the operating system's cryptography, with the same result on every system.</summary>
+/// <summary>Imports keys into the operating system's cryptography library, with the same behaviour on every platform.</summary>
 internal static class KeyImport
 {
-    /// <summary>
-    /// Whether an exception says that a key is bad. For a point off the curve, Windows says that it does not support the curve.
-    /// </summary>
+    /// <summary>Whether an exception means that a key is invalid. Windows reports a point off the curve as an unsupported curve.</summary>
     public static bool IsRefusal(Exception failure) => failure is CryptographicException or PlatformNotSupportedException;
 
     /// <summary>Imports a SubjectPublicKeyInfo. Returns false if the system refuses it.</summary>
@@ -24,7 +22,7 @@ internal static class KeyImport
         }
     }
 
-    /// <summary>Verifies a signature. A system may look at the key only now, and refuse it.</summary>
+    /// <summary>Verifies a signature. Some platforms validate the key only now, and may reject it.</summary>
     public static bool Verifies(ECDsa key, ReadOnlySpan<byte> data, ReadOnlySpan<byte> signature)
     {
         try
@@ -38,9 +36,9 @@ internal static class KeyImport
     }
 
     /// <summary>
-    /// Imports PKCS #8 as plain numbers, because Windows itself reads that format only for a user whose profile is loaded.
+    /// Imports a PKCS #8 key as raw parameters, because Windows itself reads that format only for a user whose profile is loaded.
     /// </summary>
-    /// <returns>The number of bytes that the key takes.</returns>
+    /// <returns>The number of bytes read.</returns>
     public static int Private(ECDsa key, ReadOnlySpan<byte> privateKey)
     {
         using var parser = new Parser(key);
@@ -48,7 +46,7 @@ internal static class KeyImport
         return read;
     }
 
-    /// <summary>The base class parses the format, and clears the numbers afterwards.</summary>
+    /// <summary>The base class parses PKCS #8, and zeroes the parameters afterwards.</summary>
     private sealed class Parser(ECDsa target) : ECDsa
     {
         public override void ImportParameters(ECParameters parameters) => target.ImportParameters(parameters);

@@ -3,8 +3,7 @@ using System.Security.Cryptography;
 namespace HyperToken.Overlay.Identity;
 
 /// <summary>
-/// A peer's public key, ready to verify signatures. Getting it ready takes twice as long as verifying one, so keep it for peers that
-/// sign much.
+/// A peer's imported public key. Importing takes twice as long as verifying a signature, so cache the keys of peers that sign often.
 /// </summary>
 internal sealed class PublicKey
 {
@@ -25,7 +24,7 @@ internal sealed class PublicKey
 
     /// <summary>Reads a key.</summary>
     /// <param name="point">Its <see cref="Point"/>.</param>
-    /// <returns>Null if there is no such key.</returns>
+    /// <returns>Null if the point is not a valid key.</returns>
     public static PublicKey? TryRead(ReadOnlySpan<byte> point)
     {
         if (point.Length != KeyPair.PublicKeyBytes - KeyPair.PublicKeyStart.Length)
@@ -40,7 +39,7 @@ internal sealed class PublicKey
         return null;
     }
 
-    /// <summary>Whether a signature over data was made with the private key that belongs to this one.</summary>
+    /// <summary>Whether a signature over data was made with the matching private key.</summary>
     public bool Verify(ReadOnlySpan<byte> data, ReadOnlySpan<byte> signature) =>
         signature.Length == KeyPair.SignatureBytes && KeyImport.Verifies(_key, data, signature);
 }

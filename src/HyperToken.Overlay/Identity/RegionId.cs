@@ -22,6 +22,6 @@ internal readonly record struct RegionId(uint Hash)
         return new RegionId(Math.Max(1, BinaryPrimitives.ReadUInt32BigEndian(hash)));
     }
 
-    /// <summary>Whether a peer in this region has to treat a contact as being elsewhere. A peer without a region never has to.</summary>
+    /// <summary>Whether a contact is outside this region. Always false if the region is not set.</summary>
     public bool IsForeign(Contact contact) => IsSet && contact.Region != this;
 }

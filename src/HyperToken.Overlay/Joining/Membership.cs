@@ -5,20 +5,22 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Joining;
 
 /// <summary>
-/// Brings a peer into its network and keeps its routing table filled. Joining fills the table from any contacts that answer,
-/// and is repeated until one does. Afterwards the table is topped up, the sooner the more contacts come and go. A maintenance round, which the application can
-/// request, pings every contact first. Only one of these runs at a time. Requests made meanwhile are queued, and each gets its
-/// own report.
+/// Joins a peer to its network and keeps its routing table filled. Joining fills the table from any contacts that respond, and is retried
+/// until one does. Afterwards the table is refreshed regularly, and more often under churn. The application can request a maintenance
+/// round, which pings every contact first. Only one of these activities runs at a time. Requests made meanwhile are queued, and each gets
+/// its own report.
 /// </summary>
 internal sealed class Membership
 {
-    /// <summary>The number of attempts without an answer after which the application is told. The peer keeps trying.</summary>
+    /// <summary>The number of failed attempts after which the application is notified. The peer keeps trying.</summary>
     private const int AttemptsToReport = 3;
 
-    /// <summary>Intervals without upkeep while almost no contact comes or goes. Upkeep would find nothing, at 20 queries or more.</summary>
+    /// <summary>
+    /// The number of consecutive refreshes to skip while churn is low. Each would cost 20 queries or more and find nothing.
+    /// </summary>
     private const int MaxSkipped = 9;
 
-    /// <summary>If fewer contacts than one in this many have come or gone, upkeep can wait.</summary>
+    /// <summary>Churn is low if fewer than one in this many contacts were added or evicted.</summary>
     private const int FewOf = 50;
 
     private readonly PeerId _self;
@@ -223,7 +225,7 @@ internal sealed class Membership
         if (_fill is not { } fill)
             return;
 
-        // Regular upkeep is not urgent, so it refreshes one thin sub-prefix at a time.
+        // A regular refresh is not urgent, so it looks up one thin sub-prefix at a time.
         var parallelism = _activity == Activity.Upkeep ? 1 : _settings.RefreshParallelism;
         while (fill.Next(turn.Neighbours.Table, parallelism) is { } next)
         {

@@ -4,10 +4,9 @@ using HyperToken.Overlay.Kademlia;
 namespace HyperToken.Overlay.Joining;
 
 /// <summary>
-/// Fills a routing table by lookups: first the peer's own id, then every thin sub-prefix of the farther buckets, then the own
-/// id again if that may find more. This follows Maymounkov and Mazières 2002, section 2.3, but looks up eight points per bucket instead of one. A
-/// bucket filled from a single point holds only the neighbours of that point, while broadcast trees need contacts in all parts
-/// of a bucket.
+/// Fills a routing table by lookups: first the peer's own id, then every thin sub-prefix of the farther buckets, then its own id again if
+/// that may find more. This follows Maymounkov and Mazières 2002, section 2.3, but looks up eight points per bucket instead of one. A
+/// bucket filled from a single point holds only the neighbours of that point, while broadcast trees need contacts in all parts of a bucket.
 /// </summary>
 internal sealed class TableFill
 {
@@ -38,20 +37,22 @@ internal sealed class TableFill
         Nothing,
     }
 
-    /// <summary>The sub-prefixes in an order that covers a bucket evenly, even if it is full before the last has had its turn.</summary>
+    /// <summary>The sub-prefixes in an order that covers a bucket evenly, even if the bucket fills up early.</summary>
     private static ReadOnlySpan<byte> Spread => [0, 4, 2, 6, 1, 5, 3, 7];
 
     public int Lookups { get; private set; }
 
     public int Queries { get; private set; }
 
-    /// <summary>Whether the lookup of the own id found any contact.</summary>
+    /// <summary>Whether the self-lookup found any contact.</summary>
     public bool WasAnswered { get; private set; }
 
-    /// <summary>Whether more contacts answered the first lookup of the own id than failed. If not, the table is unreliable.</summary>
+    /// <summary>Whether more contacts answered the first self-lookup than failed. If not, the table is unreliable.</summary>
     public bool IsSound { get; private set; }
 
-    /// <summary>Whether contacts have failed, also just before the fill. Then the neighbours' first answers may have had gaps.</summary>
+    /// <summary>
+    /// Whether contacts failed during or just before the fill. The neighbours' first responses may then have been incomplete.
+    /// </summary>
     public bool HasFailures { get; set; }
 
     public bool HasOpen => _open > 0;
@@ -78,8 +79,8 @@ internal sealed class TableFill
                 if (_open > 0)
                     return null;
 
-                // Without this lookup, a lossy network reaches some peers only by repair. If no part was thin, the first lookup of the
-                // own id is recent enough.
+                // Without a second self-lookup, a lossy network reaches some peers only by repair. If no sub-prefix was thin, the first
+                // self-lookup is recent enough.
                 _step = _foundThin && (HasFailures || HasManyNewNeighbours(table)) ? Step.OwnIdAgain : Step.Nothing;
                 return Next(table, parallelism);
             default:
@@ -111,7 +112,10 @@ internal sealed class TableFill
         return lookup;
     }
 
-    /// <summary>Whether a quarter more neighbours are known than the first lookup found. Then many peers join at once, and may have missed each other.</summary>
+    /// <summary>
+    /// Whether the neighbourhood has grown by a quarter since the first lookup. Many peers are then joining at once, and may have missed
+    /// each other.
+    /// </summary>
     private bool HasManyNewNeighbours(NeighbourSnapshot table)
     {
         var many = _settings.K + (_settings.K / 4) + 1;
@@ -119,9 +123,8 @@ internal sealed class TableFill
     }
 
     /// <summary>
-    /// Finds the next sub-prefix with too few contacts. The buckets take turns, so that each lookup begins with the contacts that the one
-    /// before has found in its bucket. Buckets closer than the k-th closest contact are skipped: the lookup of the own id has found all
-    /// peers there.
+    /// Finds the next sub-prefix with too few contacts. The buckets take turns, so that each lookup starts from the results of the previous
+    /// lookup in its bucket. Buckets closer than the k-th closest contact are skipped: the self-lookup has found all peers there.
     /// </summary>
     private (PeerId Target, int Width, int Bucket)? NextThin(NeighbourSnapshot table)
     {

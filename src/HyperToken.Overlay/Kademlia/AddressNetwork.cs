@@ -4,20 +4,20 @@ using System.Net.Sockets;
 namespace HyperToken.Overlay.Kademlia;
 
 /// <summary>
-/// Tells which network an address belongs to. Ids cost nothing, but addresses in many networks do. So a routing table takes only a
-/// few contacts from each.
+/// Maps an address to its subnet or domain. An attacker gets ids for free, but addresses in many networks are expensive. So a routing table
+/// accepts only a few contacts from each network.
 /// </summary>
 internal static class AddressNetwork
 {
     private const int Ipv4Bytes = 3;
     private const int Ipv6Bytes = 6;
 
-    /// <summary>Endings of names that mean something only inside an organisation.</summary>
+    /// <summary>The suffixes of private host names.</summary>
     private static readonly string[] LocalNames = [".local", ".localhost", ".internal", ".lan", ".test", ".home.arpa"];
 
     /// <summary>
     /// Returns the /24 of an IPv4 address, the /48 of an IPv6 address, or the last two labels of a host name, which cannot be resolved
-    /// here. Returns null for peers of the same process and for private addresses: whole networks run there.
+    /// here. Returns null for in-process and private addresses, because a whole overlay may run in one private network.
     /// </summary>
     public static string? Of(string address)
     {

@@ -23,7 +23,9 @@ internal sealed class CandidateList(PeerId target, int capacity)
     public IEnumerable<Contact> ContactsIn(CandidateState state) =>
         _candidates.Take(Count).Where(candidate => candidate.State == state).Select(candidate => candidate.Contact);
 
-    /// <summary>Inserts a contact unless it is known. At the limit, the farthest contact that was not queried makes room, if it is farther.</summary>
+    /// <summary>
+    /// Inserts a contact unless it is known. At the limit, it replaces the farthest unqueried contact, if that contact is farther.
+    /// </summary>
     public void Add(Contact contact, byte depth, int limit)
     {
         var place = ~PlaceOf(contact.Id);
@@ -59,7 +61,7 @@ internal sealed class CandidateList(PeerId target, int capacity)
         var candidates = All;
         var distance = DistanceOf(id);
 
-        // Answers are sorted, so going on from the last search merges one in a single pass.
+        // Responses are sorted, so resuming at the previous index merges a response in a single pass.
         var place = _lastPlace < candidates.Length && candidates[_lastPlace].Distance < distance ? _lastPlace : 0;
         while (place < candidates.Length && candidates[place].Distance < distance)
             place++;
@@ -80,15 +82,15 @@ internal sealed class CandidateList(PeerId target, int capacity)
     private ulong DistanceOf(in PeerId id) => id.Prefix ^ _target.Prefix;
 }
 
-/// <summary>A contact that a lookup knows. This is a mutable struct: change it where it lies in its <see cref="CandidateList"/>.</summary>
+/// <summary>A contact that a lookup knows. This is a mutable struct: modify it in place in its <see cref="CandidateList"/>.</summary>
 internal struct LookupCandidate(Contact contact, ulong distance, byte depth)
 {
     public Contact Contact { get; } = contact;
 
-    /// <summary>The first 64 bits of its distance from the target. They spare searches from reading the contact.</summary>
+    /// <summary>The first 64 bits of the distance from the target, cached so that searches need not read the contact.</summary>
     public ulong Distance { get; } = distance;
 
-    /// <summary>The number of answers that led to it, or 0 for a contact known at the start.</summary>
+    /// <summary>The number of responses that led to the contact, or 0 for a contact known at the start.</summary>
     public byte Depth { get; } = depth;
 
     public CandidateState State { get; set; }
@@ -115,7 +117,7 @@ internal enum CandidateState : byte
     /// <summary>Queried, and still within the time-out.</summary>
     InFlight,
 
-    /// <summary>Queried and timed out. Another query has taken its slot, but an answer still counts.</summary>
+    /// <summary>Queried and timed out. Another query has taken its slot, but a response still counts.</summary>
     Late,
 
     /// <summary>Answered.</summary>

@@ -3,7 +3,7 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Overlay.Kademlia;
 
-/// <summary>Selects the contacts of a table that are closest to a target. Every answer to FIND_NODE needs this.</summary>
+/// <summary>Selects the contacts of a table that are closest to a target. Every response to FIND_NODE needs this.</summary>
 /// <param name="target">The id to measure distances to.</param>
 /// <param name="result">The buffer to fill, from its start.</param>
 /// <param name="skipSuspects">Whether to leave out contacts whose last exchange failed.</param>
@@ -39,7 +39,7 @@ internal readonly ref struct ClosestSelection(in PeerId target, Span<Contact> re
         return count;
     }
 
-    /// <summary>Counts for several keys at once how many of all keys are below them, and how many are equal.</summary>
+    /// <summary>For each key in a vector, counts the keys that are smaller and the keys that are equal.</summary>
     private static (Vector<long> Below, Vector<long> Equal) Rank(Vector<long> some, ReadOnlySpan<long> keys)
     {
         var (below, equal) = (Vector<long>.Zero, Vector<long>.Zero);
@@ -58,10 +58,10 @@ internal readonly ref struct ClosestSelection(in PeerId target, Span<Contact> re
         entries.IsEmpty ? 0 : Sort(entries, stackalloc long[entries.Length + Vector<long>.Count], places);
 
     /// <summary>
-    /// Puts each contact straight into its place, by counting the closer ones. For twenty contacts that is faster than a sort that branches
-    /// on each comparison.
+    /// A rank sort: a contact's index is the number of closer contacts. For twenty contacts that is faster than a sort that branches on
+    /// each comparison.
     /// </summary>
-    /// <returns>The number of places filled.</returns>
+    /// <returns>The number of contacts written.</returns>
     private int Sort(ReadOnlySpan<TableEntry> entries, Span<long> keys, Span<Contact> places)
     {
         // The first 62 bits of the distances decide nearly every comparison.

@@ -9,19 +9,19 @@ namespace HyperToken.Overlay.Kademlia;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DormantList
 {
-    // Allocated on first use: most peers of a large, calm network never need it.
+    // Allocated on first use: most peers of a large, stable network never need it.
     private List<Contact>? _contacts;
     private readonly int _capacity;
     private int _next;
 
     /// <summary>Creates an empty list.</summary>
-    /// <param name="capacity">The maximum number of contacts, at least 0. The oldest make room for new ones.</param>
+    /// <param name="capacity">The maximum number of contacts, at least 0. Beyond it, the oldest is evicted.</param>
     public DormantList(int capacity) => _capacity = capacity;
 
     /// <summary>The number of contacts in the list.</summary>
     public int Count => _contacts?.Count ?? 0;
 
-    /// <summary>Adds a contact as the youngest, or makes it the youngest if it is in the list.</summary>
+    /// <summary>Adds a contact at the end of the list, or moves it there.</summary>
     public void Add(Contact contact)
     {
         ArgumentNullException.ThrowIfNull(contact);
@@ -46,7 +46,7 @@ public sealed class DormantList
             RemoveAt(index);
     }
 
-    /// <summary>Returns the contacts to try, each in turn, or null if the list is empty.</summary>
+    /// <summary>Returns the next contact to try, round-robin, or null if the list is empty.</summary>
     public Contact? Next()
     {
         if (_contacts is not { Count: > 0 })

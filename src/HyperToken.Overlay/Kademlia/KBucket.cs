@@ -61,7 +61,7 @@ internal sealed class KBucket
         if (index >= 0)
             return Refresh(index, contact, now);
 
-        // A departing contact is replaced from the cache immediately, so a bucket with room has an empty cache.
+        // A departing contact is replaced from the cache immediately, so only a full bucket has cached contacts.
         if (_count < settings.K)
         {
             Append(ref _entries, ref _count, settings.K, TableEntry.Fresh(contact, now));
@@ -235,7 +235,7 @@ internal sealed class KBucket
     }
 }
 
-/// <summary>What a routing table did with a contact that it was told about.</summary>
+/// <summary>The result of reporting a live contact to a routing table.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum SeenOutcome
 {

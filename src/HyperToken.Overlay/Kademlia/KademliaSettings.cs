@@ -10,14 +10,18 @@ namespace HyperToken.Overlay.Kademlia;
 /// <param name="Alpha">The number of queries that a lookup keeps in flight: 1 to 32, 3 by default.</param>
 public sealed record KademliaSettings(int K = 20, int Alpha = 3)
 {
-    /// <summary>Creates the default settings. Lookups raise k and α while queries fail, except for the one that is set.</summary>
+    /// <summary>Creates the default settings. Lookups raise k and α while queries fail, unless the value is set explicitly.</summary>
     public KademliaSettings()
         : this(K: 20) => (AdaptsK, AdaptsAlpha) = (true, true);
 
-    /// <summary>The size of a bucket and of a lookup's result: 1 to 255, 20 by default. A value that is set is fixed.</summary>
+    /// <summary>
+    /// The size of a bucket and of a lookup's result: 1 to 255, 20 by default. An explicit value does not adapt to failures.
+    /// </summary>
     public int K { get; init => (field, AdaptsK) = (value, false); } = K;
 
-    /// <summary>The number of queries that a lookup keeps in flight: 1 to 32, 3 by default. A value that is set is fixed.</summary>
+    /// <summary>
+    /// The number of queries that a lookup keeps in flight: 1 to 32, 3 by default. An explicit value does not adapt to failures.
+    /// </summary>
     public int Alpha { get; init => (field, AdaptsAlpha) = (value, false); } = Alpha;
 
     /// <summary>Whether lookups query more than the <see cref="K"/> closest contacts while queries fail.</summary>
@@ -37,7 +41,7 @@ public sealed record KademliaSettings(int K = 20, int Alpha = 3)
     /// </summary>
     public int MaxFailures { get; init; } = 3;
 
-    /// <summary>The time after which an unanswered query makes room for another. Its answer still counts if it arrives later.</summary>
+    /// <summary>The time after which an unanswered query frees its slot for another. A late response still counts.</summary>
     public TimeSpan QueryTimeout { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>The time after which an unanswered query has failed. It must not be below <see cref="QueryTimeout"/>.</summary>
@@ -50,12 +54,12 @@ public sealed record KademliaSettings(int K = 20, int Alpha = 3)
     public int MaxQueries { get; init; } = 400;
 
     /// <summary>
-    /// The number of paths that a lookup follows to their end, so that hostile peers cannot keep it to themselves. With 1 it asks
-    /// only the closest contacts.
+    /// The number of paths that a lookup follows to their end, so that hostile peers cannot capture the lookup. With 1 it queries only the
+    /// closest contacts.
     /// </summary>
     public int Paths { get; init; } = 3;
 
-    /// <summary>The same for lookups of fewer than K contacts, such as refreshes.</summary>
+    /// <summary>The number of paths for lookups of fewer than K contacts, such as refreshes.</summary>
     internal int NarrowPaths => Math.Min(Paths, 2);
 
     /// <summary>The maximum number of contacts of one network (IPv4: /24, IPv6: /48) in a bucket, at least 1.</summary>
@@ -70,7 +74,7 @@ public sealed record KademliaSettings(int K = 20, int Alpha = 3)
     /// <summary>The maximum number of pings in flight for one routing table, at least 1.</summary>
     public int MaxPings { get; init; } = 64;
 
-    /// <summary>A contact seen within this time is not pinged to make room for a newcomer.</summary>
+    /// <summary>A contact seen within this time is not pinged when a newcomer finds its bucket full.</summary>
     public TimeSpan FreshFor { get; init; } = TimeSpan.FromSeconds(60);
 
     /// <summary>The interval at which one dormant and one stale contact are pinged.</summary>
@@ -80,8 +84,8 @@ public sealed record KademliaSettings(int K = 20, int Alpha = 3)
     public TimeSpan BucketRefresh { get; init; } = TimeSpan.FromHours(1);
 
     /// <summary>
-    /// The minimum interval between snapshots that only update round trips. Contacts that come, go or fall silent are published
-    /// at once.
+    /// The minimum interval between snapshots that only update round trips. A snapshot is published at once when a contact is added,
+    /// evicted or suspected.
     /// </summary>
     public TimeSpan SnapshotInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 
@@ -101,8 +105,8 @@ public sealed record KademliaSettings(int K = 20, int Alpha = 3)
     public int RefreshWidth => ThinBelow;
 
     /// <summary>
-    /// The maximum number of contacts in an answer to FIND_NODE. It is twice K, so that an answer still names K live contacts
-    /// when half of them are dead.
+    /// The maximum number of contacts in a response to FIND_NODE. It is twice K, so that a response still has K live contacts when half of
+    /// them are dead.
     /// </summary>
     public int AnswerSize => Math.Min(2 * K, byte.MaxValue);
 
@@ -118,7 +122,7 @@ public sealed record KademliaSettings(int K = 20, int Alpha = 3)
     /// <summary>The maximum number of unqueried contacts that a lookup remembers. The farthest are forgotten first.</summary>
     public int MaxCandidates => Math.Max(64, 8 * K);
 
-    /// <summary>The same limit for lookups of fewer than K contacts, such as refreshes.</summary>
+    /// <summary>The equivalent of <see cref="MaxCandidates"/> for lookups of fewer than K contacts, such as refreshes.</summary>
     internal int NarrowCandidates => Math.Max(64, 2 * K);
 
     /// <summary>The maximum number of contacts in a routing table.</summary>

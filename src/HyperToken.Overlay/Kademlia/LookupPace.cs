@@ -1,11 +1,13 @@
 namespace HyperToken.Overlay.Kademlia;
 
-/// <summary>How fast a lookup proceeds that somebody waits for. It follows from the size of the network and the measured round trips.</summary>
+/// <summary>
+/// The timing of a lookup that a caller waits for. It is derived from the size of the network and the measured round trips.
+/// </summary>
 /// <param name="Repeat">The time after which an unanswered query is sent again, and another contact is queried as well.</param>
 /// <param name="GiveUp">The time after which a contact that has answered neither query has failed. It is longer than <paramref name="Repeat"/>.</param>
 /// <param name="Radius">
-/// The first 64 bits of the distance within which the closest contacts probably are. They all have to answer, so the lookup queries them
-/// as soon as it hears of them.
+/// The first 64 bits of the distance within which the closest contacts probably are. They all have to respond, so the lookup queries them
+/// as soon as it learns of them.
 /// </param>
 internal sealed record LookupPace(TimeSpan Repeat, TimeSpan GiveUp, ulong Radius)
 {
@@ -24,14 +26,14 @@ internal sealed record LookupPace(TimeSpan Repeat, TimeSpan GiveUp, ulong Radius
     /// <summary>The number of repeated queries with which a lookup tests whether silence means a lost frame or a dead contact.</summary>
     public const int TrialRepeats = 3;
 
-    /// <summary>Answers take a little longer than the average round trip.</summary>
+    /// <summary>Responses take a little longer than the average round trip.</summary>
     private const double Margin = 1.25;
 
     private const double IdSpace = 18446744073709551616.0;
 
     /// <summary>Returns the pace for a peer with this routing table.</summary>
     /// <param name="table">The peer's routing table, which may be empty.</param>
-    /// <param name="settings">The longest times. They apply as they are while no round trip is known.</param>
+    /// <param name="settings">The maximum time-outs. They apply unchanged while no round trip is known.</param>
     /// <param name="width">The number of closest contacts that must answer.</param>
     public static LookupPace Of(NeighbourSnapshot table, KademliaSettings settings, int width)
     {
@@ -42,18 +44,18 @@ internal sealed record LookupPace(TimeSpan Repeat, TimeSpan GiveUp, ulong Radius
         if (Longest(table) is not { } longest)
             return new LookupPace(settings.QueryTimeout, settings.QueryGiveUp, radius);
 
-        // Contacts of contacts are as far away as the own ones, so the farthest of these tells how long an answer may take.
+        // Unknown peers are about as far away as known contacts, so the longest known round trip predicts the response time.
         var repeat = Between(settings.QueryTimeout / 2, Margin * longest, settings.QueryTimeout);
         var least = settings.QueryGiveUp / 4;
         return new LookupPace(repeat, Between(2 * repeat > least ? 2 * repeat : least, 2 * Margin * longest, settings.QueryGiveUp), radius);
     }
 
-    /// <summary>Whether so many have answered that a search need not wait for the last ones: three quarters.</summary>
+    /// <summary>Whether three quarters of the peers have responded, so that a search need not wait for the rest.</summary>
     public static bool AreEnough(int answers, int asked) => 4 * answers >= 3 * asked;
 
-    /// <summary>Returns a longer wait if answers take long at the moment, because a connection is busy.</summary>
-    /// <param name="wait">The usual wait.</param>
-    /// <param name="longestAnswer">The longest time that an answer to the same lookup has taken.</param>
+    /// <summary>Extends a time-out while responses are slow because a connection is busy.</summary>
+    /// <param name="wait">The normal time-out.</param>
+    /// <param name="longestAnswer">The longest response time in this lookup.</param>
     public static TimeSpan Patience(TimeSpan wait, TimeSpan longestAnswer) => Margin * longestAnswer > wait ? Margin * longestAnswer : wait;
 
     private static TimeSpan? Longest(NeighbourSnapshot table)

@@ -3,14 +3,15 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Overlay.Kademlia;
 
 /// <summary>
-/// The paths that a lookup follows to their end. Hostile peers may name only each other, and so many that no honest contact seems close
-/// enough to be queried. Each path begins with another contact, and goes on with the closest contact that each answer names. Where nobody
-/// lies, the paths meet at the same few peers and cost little. This is a mutable struct: keep it in a field and never copy it.
+/// The paths that a lookup follows to their end, as a defence against eclipse attacks. Hostile peers may return only each other, until no
+/// honest contact seems close enough to be queried. Each path starts at a different contact, and continues with the closest contact of each
+/// response. Among honest peers the paths converge and cost little. This is a mutable struct: keep it in a field and never copy it.
 /// </summary>
 internal struct LookupPaths
 {
     /// <summary>
-    /// A newcomer follows this many times as many paths. If liars capture its first lookup, its honest neighbours never hear of it.
+    /// Multiplies the number of paths for a joining peer. If hostile peers capture its first lookup, its honest neighbours never learn of
+    /// it.
     /// </summary>
     private const int NewcomerFactor = 3;
 
@@ -21,7 +22,9 @@ internal struct LookupPaths
     /// <summary>Begins the paths with the contacts that a lookup knows at its start.</summary>
     /// <param name="candidates">The lookup's candidates.</param>
     /// <param name="count">The number of paths. With 1, the lookup queries only the closest contacts.</param>
-    /// <param name="isNewcomer">Whether the peer knows little more than its bootstrap peers. Then paths begin in their answer too.</param>
+    /// <param name="isNewcomer">
+    /// Whether the peer knows little more than its bootstrap peers. Paths then also start at contacts from their responses.
+    /// </param>
     public LookupPaths(CandidateList candidates, int count, bool isNewcomer)
     {
         (_candidates, _count, _lacksStarts) = (candidates, count, isNewcomer);
@@ -29,7 +32,9 @@ internal struct LookupPaths
             Begin(count);
     }
 
-    /// <summary>Continues a path with the closest of the first contacts in an answer, if it is closer than the one that answered.</summary>
+    /// <summary>
+    /// Continues a path with the closest of the first <paramref name="count"/> contacts in a response, if it is closer than the responder.
+    /// </summary>
     public void Follow(in PeerId from, IReadOnlyList<Contact> contacts, int count)
     {
         if (_count <= 1)
@@ -65,7 +70,7 @@ internal struct LookupPaths
         return -1;
     }
 
-    /// <summary>Spreads the first contacts over all that are known, because neighbours may have been named by the same liar.</summary>
+    /// <summary>Spreads the starting points over all candidates, because adjacent candidates may come from the same hostile peer.</summary>
     private readonly void Begin(int paths)
     {
         for (var path = 0; path < paths && path < _candidates.Count; path++)

@@ -6,7 +6,9 @@ namespace HyperToken.Overlay.Kademlia;
 /// <param name="Target">The id that was searched for.</param>
 /// <param name="Closest">The closest contacts that answered, closest first. There are at most k.</param>
 /// <param name="Queries">The number of queries sent.</param>
-/// <param name="Rounds">The longest chain of answers that led to one of the closest contacts. It is 0 only if no contact answered.</param>
+/// <param name="Rounds">
+/// The longest chain of responses that led to one of the closest contacts. It is 0 only if no contact answered.
+/// </param>
 /// <param name="Failures">The number of contacts that refused the connection or never answered.</param>
 /// <param name="Exhausted">Whether the lookup stopped at its query limit before it was complete.</param>
 public sealed record LookupResult(
@@ -18,7 +20,7 @@ public sealed record LookupResult(
     /// <summary>The empty result of a lookup that crashed.</summary>
     public static LookupResult Crashed(PeerId target) => new(target, [], 0, 0, 0, Exhausted: true);
 
-    /// <summary>The number of queries that were sent to a silent contact once more.</summary>
+    /// <summary>The number of queries that were retried after a time-out.</summary>
     internal int Repeated { get; init; }
 
     /// <summary>Whether a contact answered after its query had timed out.</summary>

@@ -3,8 +3,7 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Overlay.Kademlia;
 
 /// <summary>
-/// An immutable copy of a routing table at one moment. Broadcasts, lookups and answers to FIND_NODE read it without asking the
-/// table.
+/// An immutable copy of a routing table. Broadcasts, lookups and responses to FIND_NODE read it without involving the table.
 /// </summary>
 public sealed class NeighbourSnapshot : IBucketsByDepth
 {
@@ -43,7 +42,7 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
         }
     }
 
-    /// <summary>Whether live contacts were refused because of their network. Then even the nearest buckets may lack peers.</summary>
+    /// <summary>Whether live contacts were rejected because of their network. Then even the nearest buckets may lack peers.</summary>
     internal bool IsPartial { get; private init; }
 
     /// <summary>The height below which the buckets contain the owner's nearest neighbours, all of which it knows.</summary>
@@ -99,7 +98,7 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
     /// <summary>Whether the table has a contact with this id.</summary>
     public bool Contains(in PeerId id) => Find(id) is not null;
 
-    /// <summary>Whether the bucket for this id has room for another contact.</summary>
+    /// <summary>Whether the bucket for this id has capacity for another contact.</summary>
     public bool HasRoomFor(in PeerId id) => SizeAt(Self.DistanceTo(id).LeadingZeros) < K;
 
     /// <summary>Whether the table has a contact with this id that is not a suspect.</summary>
@@ -133,12 +132,12 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
     /// </summary>
     internal TableEntry[] View(int depth) => depth < _byDepth.Length ? _byDepth[depth] ??= _source!.EntriesAt(depth) : [];
 
-    /// <summary>Returns the number of contacts in that bucket.</summary>
+    /// <summary>Returns the number of contacts in the bucket at a depth.</summary>
     internal int SizeAt(int depth) => depth < _byDepth.Length ? _byDepth[depth]?.Length ?? _source!.SizeAt(depth) : 0;
 
     /// <summary>Returns the next snapshot of a table. It shares the unchanged buckets with this one.</summary>
     /// <param name="buckets">The table's buckets by depth. Null stands for one that has never changed.</param>
-    /// <param name="changed">The depths outside of which no bucket has changed.</param>
+    /// <param name="changed">A range of depths that contains all changed buckets.</param>
     /// <param name="count">The number of contacts in the table.</param>
     /// <param name="isPartial">See <see cref="IsPartial"/>.</param>
     internal NeighbourSnapshot With(ReadOnlySpan<KBucket?> buckets, Range changed, int count, bool isPartial)
@@ -185,8 +184,8 @@ public sealed class NeighbourSnapshot : IBucketsByDepth
 }
 
 /// <summary>
-/// Holds the buckets of a table in a smaller form. Most peers of a large simulation read only a few of theirs, and the entries of all would
-/// take most of the memory.
+/// Holds the buckets of a table in a compact form. Most peers of a large simulation read only a few buckets, and full entries for all
+/// buckets would take most of the memory.
 /// </summary>
 internal interface IBucketSource
 {

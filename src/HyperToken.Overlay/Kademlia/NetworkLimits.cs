@@ -15,13 +15,13 @@ internal sealed class NetworkLimits(KademliaSettings settings)
     /// </summary>
     public string OwnAddress { get; set; } = Contact.InProcessAddress;
 
-    /// <summary>Whether a new contact may not enter its bucket, because enough others of its network are in the bucket or in the table.</summary>
+    /// <summary>Whether a new contact must be rejected, because its network has reached the limit for the bucket or the table.</summary>
     /// <param name="contact">The contact.</param>
     /// <param name="bucket">Its bucket.</param>
     /// <param name="buckets">All buckets.</param>
     public bool Exclude(Contact contact, KBucket bucket, IBucketsByDepth buckets)
     {
-        // A bucket without contacts would leave a part of the network unserved, so its first one may come from anywhere.
+        // Broadcasts could not reach the subtree of an empty bucket, so its first contact may come from any network.
         if (ReferenceEquals(contact.Address, Contact.InProcessAddress) || bucket.Count == 0 || bucket.Contains(contact.Id)
             || NetworkOf(contact) is not { } network || network == NetworkOf(OwnAddress))
             return false;

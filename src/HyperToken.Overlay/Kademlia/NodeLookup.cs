@@ -6,7 +6,7 @@ namespace HyperToken.Overlay.Kademlia;
 /// <summary>
 /// An iterative node lookup (Maymounkov and Mazières 2002, section 2.3). It keeps α queries in flight, sends another when one
 /// times out, and replaces failed contacts by the next closest. It ends only when the closest live contacts it knows have all
-/// answered, so an unverified claim cannot stop it early. Searches for claims do without the last silent ones.
+/// answered, so an unverified contact cannot stop it early. Searches for claims do not wait for the last silent contacts.
 /// </summary>
 /// <remarks>Against hostile peers it also follows several paths to their end; see <see cref="LookupPaths"/>.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -57,8 +57,8 @@ public sealed class NodeLookup
     public PeerId Target => _candidates.Target;
 
     /// <summary>
-    /// The pace of a lookup that somebody waits for. Without it, the lookup never has more than α queries in flight, repeats none, and
-    /// takes its times from the settings.
+    /// The timing of a lookup that a caller waits for. Without it, the lookup has at most α queries in flight, retries none, and takes its
+    /// time-outs from the settings.
     /// </summary>
     internal LookupPace? Pace { get; init; }
 
@@ -71,7 +71,7 @@ public sealed class NodeLookup
     /// <summary>Whether the closest contacts have all answered, or the query limit is reached and no query is in flight.</summary>
     public bool IsComplete => (IsSpent && _inFlight == 0) || FirstOpen(static _ => true) < 0 || (Pace is { NeedsEverybody: false } && HasEnoughAnswers());
 
-    /// <summary>The silent contacts without which a lookup is complete if it does not need everybody.</summary>
+    /// <summary>The timed-out contacts that the lookup does not wait for, if it does not need all responses.</summary>
     internal IEnumerable<Contact> Spared => Pace is { NeedsEverybody: false } ? _candidates.ContactsIn(CandidateState.Late) : [];
 
     /// <summary>The earliest time-out of a query, at which <see cref="Advance(Instant, ICollection{Contact})"/> has to be called.</summary>
@@ -108,11 +108,11 @@ public sealed class NodeLookup
         return true;
     }
 
-    /// <summary>Records a contact's answer. Unsolicited and repeated answers are ignored.</summary>
+    /// <summary>Records a contact's response. Unsolicited and repeated responses are ignored.</summary>
     /// <param name="from">The contact that answered.</param>
-    /// <param name="contacts">The contacts in its answer. Any beyond the requested number are ignored.</param>
+    /// <param name="contacts">The contacts in the response. Any beyond the requested number are ignored.</param>
     /// <param name="now">The current time.</param>
-    /// <returns>The round-trip time, or null if no answer was expected.</returns>
+    /// <returns>The round-trip time, or null if no response was expected.</returns>
     public TimeSpan? Answered(in PeerId from, IReadOnlyList<Contact> contacts, Instant now)
     {
         ArgumentNullException.ThrowIfNull(contacts);
@@ -217,7 +217,7 @@ public sealed class NodeLookup
     /// </summary>
     private int FirstOpen(Func<CandidateState, bool> wanted, bool passesLate = false, int spares = 0)
     {
-        // With spares, a contact that has not answered counts only by its chance to be alive: width ÷ (width + spares).
+        // With spares, a contact that has not answered is weighted by the probability that it is alive: width ÷ (width + spares).
         var (live, whole) = (0, _width + spares);
         for (var i = 0; i < _candidates.Count && live < _width * whole; i++)
         {
@@ -233,7 +233,7 @@ public sealed class NodeLookup
         return _paths.FirstOpen(wanted);
     }
 
-    /// <summary>Whether enough of the closest contacts have answered, and all others that matter are late.</summary>
+    /// <summary>Whether enough of the closest contacts have answered, and all pending candidates have timed out.</summary>
     private bool HasEnoughAnswers()
     {
         if (FirstOpen(static state => state != CandidateState.Late) >= 0)
@@ -257,15 +257,15 @@ public sealed class NodeLookup
         if (Pace is not null && _inFlight < _alpha && _paths.FirstOpen(IsUnasked) is >= 0 and var onPath)
             return onPath;
 
-        // While a contact is silent, query the next one as well: it takes the place if the silent one has failed.
+        // While a contact is silent, query the next closest as well, as a replacement in case the silent contact fails.
         return FirstOpen(IsUnasked, passesLate: Pace is { ReplacesSilent: true }, Spares);
 
         static bool IsUnasked(CandidateState state) => state == CandidateState.Heard;
     }
 
     /// <summary>
-    /// Whether a silent contact gets its query again. That helps against lost frames but not against dead contacts, so the lookup
-    /// tries a few, and goes on with the others only when a silent contact has answered after all.
+    /// Whether to retry the query to a silent contact. Retries help against lost frames but not against dead contacts. So the lookup
+    /// retries a few queries, and the rest only after a late response has arrived.
     /// </summary>
     private bool IsRepeatDue(in LookupCandidate candidate) =>
         candidate is { State: CandidateState.Late, IsRepeated: false } && Pace is not null && !IsSpent
@@ -292,8 +292,8 @@ public sealed class NodeLookup
     }
 
     /// <summary>
-    /// Returns the time at which a queried contact counts as late or, if it is late, as failed. With a pace the second wait begins with
-    /// the repeated query, so that a peer that could not run for a while does not give up everybody at once.
+    /// Returns the time at which a queried contact counts as late or, if it is late, as failed. With a pace, the second time-out starts at
+    /// the retry, so that a pause of this process does not fail all contacts at once.
     /// </summary>
     private Instant TimeOutOf(in LookupCandidate candidate)
     {
@@ -301,27 +301,27 @@ public sealed class NodeLookup
         if (Pace is null)
             return candidate.AskedAt + (isLate ? _settings.QueryGiveUp : _settings.QueryTimeout);
 
-        // As long as nobody has answered, the peer's own connection may be the busy one.
+        // Before the first response, the delay may be due to this peer's own connection.
         var giveUp = _longestAnswer is null ? _settings.QueryGiveUp : Pace.GiveUp;
         var timeOut = isLate
             ? candidate.LateSince + LookupPace.Patience(giveUp - Pace.Repeat, _longestAnswer ?? TimeSpan.Zero)
             : candidate.AskedAt + LookupPace.Patience(Pace.Repeat, _longestAnswer ?? TimeSpan.Zero);
 
-        // The first answer shortens the wait for the others, but must not move its end into the past.
+        // The first response shortens the other time-outs, but must not move a deadline into the past.
         return _firstAnswerAt is { } answeredAt && timeOut < answeredAt ? answeredAt : timeOut;
     }
 
     /// <summary>
-    /// Returns the number of queries in flight with which this contact may still be queried. α bounds the queries that may turn out to
-    /// be unnecessary. Once the lookup has arrived, all of the closest contacts have to answer (Maymounkov and Mazières 2002,
-    /// section 2.3), as do those within the pace's radius. Waiting with them would only take longer.
+    /// Returns the limit of queries in flight that applies to this contact. α bounds the queries that may turn out to be unnecessary. Once
+    /// the lookup has converged, all of the closest contacts have to respond (Maymounkov and Mazières 2002, section 2.3), as do those
+    /// within the pace's radius. Delaying these queries would save nothing.
     /// </summary>
     private int LimitFor(Contact contact) =>
         Pace is not null && (HasArrived() || Target.DistanceTo(contact.Id).Prefix < Pace.Radius)
             ? Math.Max(_alpha, _settings.K + Spares)
             : _alpha;
 
-    /// <summary>Whether the closest contact that is not silent has answered, and so has named nobody closer.</summary>
+    /// <summary>Whether the closest contact that has not timed out or failed has responded, and so knows no closer contact.</summary>
     private bool HasArrived()
     {
         foreach (ref readonly var candidate in _candidates.All)
@@ -334,8 +334,8 @@ public sealed class NodeLookup
     }
 
     /// <summary>
-    /// Remembers a contact. Queried contacts do not count towards the limit: the query limit bounds them already. Dropping them could
-    /// query a contact twice, or lose answers hidden behind a wall of dead contacts.
+    /// Adds a candidate. Queried contacts do not count towards the limit, because the query limit already bounds them. Evicting them could
+    /// cause a second query, or lose live contacts that are farther than many dead ones.
     /// </summary>
     private void Hear(Contact contact, int depth)
     {

@@ -70,11 +70,11 @@ public sealed class RoutingTable : IBucketsByDepth
     /// <summary>Whether a bucket has a contact with this id.</summary>
     public bool Contains(in PeerId id) => Existing(DepthOf(id)) is { } bucket ? bucket.Contains(id) : _snapshot.Contains(id);
 
-    /// <summary>Whether the bucket for this id has room for another contact.</summary>
+    /// <summary>Whether the bucket for this id has capacity for another contact.</summary>
     public bool HasRoomFor(in PeerId id) =>
         (Existing(DepthOf(id)) is { } bucket ? bucket.Count : _snapshot.SizeAt(DepthOf(id))) < _settings.K;
 
-    /// <summary>Whether a newcomer waits for the place of this contact.</summary>
+    /// <summary>Whether the contact is in a bucket whose replacement cache is not empty.</summary>
     internal bool IsAwaited(in PeerId id) => Existing(DepthOf(id)) is { WaitingCount: > 0 } bucket && bucket.Contains(id);
 
     /// <summary>Records that a contact has just proven to be alive.</summary>
@@ -101,7 +101,7 @@ public sealed class RoutingTable : IBucketsByDepth
         return outcome;
     }
 
-    /// <summary>Records that a contact did not answer or refused.</summary>
+    /// <summary>Records that a contact did not respond, or refused the connection.</summary>
     /// <param name="id">The contact's id.</param>
     /// <param name="refused">Whether the contact is certainly gone, which evicts it at once.</param>
     /// <param name="now">The current time.</param>
@@ -122,8 +122,8 @@ public sealed class RoutingTable : IBucketsByDepth
     }
 
     /// <summary>
-    /// Marks a silent contact as a suspect, which is passed over until it is seen again. Silence may be chance, so this never
-    /// evicts a contact.
+    /// Marks a silent contact as a suspect, which is skipped until it is seen again. The silence may be temporary, so this never evicts a
+    /// contact.
     /// </summary>
     /// <returns>Whether the contact is in the table and was not a suspect before.</returns>
     public bool Suspect(in PeerId id)
@@ -157,7 +157,7 @@ public sealed class RoutingTable : IBucketsByDepth
     /// <param name="target">The id to measure distances to.</param>
     /// <param name="result">The buffer to fill, from its start.</param>
     /// <param name="skipSuspects">Whether to leave out contacts whose last exchange failed.</param>
-    /// <param name="butNot">A contact to leave out, usually the one that asks.</param>
+    /// <param name="butNot">A contact to leave out, usually the requester.</param>
     /// <returns>The number of contacts found.</returns>
     public int Closest(in PeerId target, Span<Contact> result, bool skipSuspects = false, Contact? butNot = null) =>
         new ClosestSelection(target, result, skipSuspects, butNot).From(Self, this);

@@ -16,7 +16,7 @@ public readonly struct TableEntry
     private readonly uint _lastSeen;
     private readonly ushort _roundTrip;
 
-    // A byte of the contact's id. It tells most contacts apart without reading them, and they lie all over the memory.
+    // One byte of the contact's id. It rules out most contacts without a cache miss for reading them.
     private readonly byte _idByte;
 
     private TableEntry(Contact contact, uint lastSeen, ushort roundTrip, byte failures)

@@ -23,7 +23,7 @@ public enum BroadcastPlan : byte
 }
 
 /// <summary>
-/// The broadcast plans that a peer can forward, where bit n stands for the plan with value n + 1, and its further abilities from
+/// The broadcast plans that a peer can forward, where bit n stands for the plan with value n + 1, and its further capabilities from
 /// bit 5 on. The values are on the wire.
 /// </summary>
 [Flags]
@@ -45,19 +45,23 @@ public enum PlanSet : byte
     /// <summary><see cref="BroadcastPlan.Supernode"/>.</summary>
     Supernode = 8,
 
-    /// <summary>Signatures: the peer signs its messages, so nobody accepts unsigned ones in its name. It also checks what it passes on.</summary>
+    /// <summary>
+    /// The peer signs its messages, so unsigned messages cannot impersonate it. It also verifies the messages that it forwards.
+    /// </summary>
     Signatures = 16,
 
-    /// <summary>Large messages in chunks. Other peers get them whole.</summary>
+    /// <summary>The peer accepts large messages in chunks. Peers without this flag get them whole.</summary>
     Chunks = 32,
 
-    /// <summary>Parity chunks, from which a peer computes chunks that it lacks.</summary>
+    /// <summary>The peer accepts parity chunks, from which it recovers lost chunks.</summary>
     Parity = 64,
 
-    /// <summary>Claims: the peer keeps them and answers questions about them. Others would close the link.</summary>
+    /// <summary>
+    /// The peer keeps claims and responds to requests for them. A peer without this flag would close the link on such a request.
+    /// </summary>
     Claims = 128,
 
-    /// <summary>All plans and abilities of this version.</summary>
+    /// <summary>All plans and capabilities of this version.</summary>
     All = Naive | Epidemic | Tree | Supernode | Signatures | Chunks | Parity | Claims,
 }
 

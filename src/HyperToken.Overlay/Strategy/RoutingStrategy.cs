@@ -1,6 +1,6 @@
 namespace HyperToken.Overlay.Strategy;
 
-/// <summary>How a peer organises its network: the four strategies of the original design, and the combination of two of them.</summary>
+/// <summary>How a peer organises its network.</summary>
 public enum RoutingStrategy
 {
     /// <summary>A full mesh, in which every message goes over every link. For networks of fewer than 50 peers.</summary>

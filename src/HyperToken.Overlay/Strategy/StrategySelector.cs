@@ -59,8 +59,8 @@ internal sealed class StrategySelector
         return true;
     }
 
-    /// <param name="sure">The size that the network has at least, with the margin subtracted.</param>
-    /// <param name="possible">The size that the network has at most, with the margin added.</param>
+    /// <param name="sure">The lower bound of the network's size, with the margin subtracted.</param>
+    /// <param name="possible">The upper bound of the network's size, with the margin added.</param>
     private RoutingStrategy Next(double sure, double possible)
     {
         if (_hasStableNodes == false ? Current == RoutingStrategy.Supernode : _isSecondChoice)
@@ -113,7 +113,7 @@ internal sealed class NetworkSizeSmoother
 {
     private const double SettledWeight = 0.1;
 
-    /// <summary>Six standard errors of one estimate, which cannot be explained by chance.</summary>
+    /// <summary>A change by this factor is six standard errors of one estimate, so it cannot be noise.</summary>
     private const double Far = 4;
 
     private double _weight = 1;
