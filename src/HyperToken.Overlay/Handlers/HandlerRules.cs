@@ -1,29 +1,31 @@
 namespace HyperToken.Overlay.Handlers;
 
-/// <summary>How one subscriber takes its messages, and what follows when it fails.</summary>
+/// <summary>The concurrency, retry and time-out rules of one subscriber.</summary>
 internal sealed record HandlerRules
 {
-    /// <summary>The most messages that it works on at once.</summary>
+    /// <summary>The maximum number of messages that the subscriber handles concurrently.</summary>
     public int MaxRunning { get; init; } = 1;
 
-    /// <summary>The most messages that it has got and not confirmed. An actor or a loop may go on to the next before it confirms.</summary>
+    /// <summary>
+    /// The maximum number of delivered but unconfirmed messages. An actor or a loop may take the next message before it confirms.
+    /// </summary>
     public int MaxUnconfirmed { get; init; } = 1;
 
-    /// <summary>Whether it refuses a group's messages unless their dispatcher keeps the order of their keys.</summary>
+    /// <summary>Whether the subscriber rejects a group's messages unless their dispatcher keeps the order of their keys.</summary>
     public bool NeedsOrder { get; init; }
 
-    /// <summary>A message is parked when it has failed so often.</summary>
+    /// <summary>The number of failed attempts after which a message is parked.</summary>
     public int MaxAttempts { get; init; } = int.MaxValue;
 
-    /// <summary>The pause after the first failure. It doubles with each further one.</summary>
+    /// <summary>The delay after the first failure. It doubles with each further failure.</summary>
     public TimeSpan Backoff { get; init; } = TimeSpan.FromSeconds(1);
 
     public TimeSpan MaxBackoff { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>The time after which an attempt has failed, or null if it may take for ever.</summary>
+    /// <summary>The time after which an attempt fails, or null for no time-out.</summary>
     public TimeSpan? Timeout { get; init; }
 
-    /// <summary>An actor may collect messages before it confirms them, and loses them without a word if it crashes.</summary>
+    /// <summary>An actor may collect messages before it confirms them, and loses them silently if it crashes.</summary>
     public static HandlerRules OfActor(Log.LogSettings settings) =>
         new() { MaxUnconfirmed = settings.SubscriberWindow, Timeout = settings.ConfirmTimeout };
 

@@ -3,7 +3,7 @@ using HyperToken.Overlay.Wiring;
 namespace HyperToken.Overlay.Handlers;
 
 /// <summary>A message in a <see cref="Worker"/>, over all its attempts there.</summary>
-/// <param name="id">The name that its subscription or its group knows it by.</param>
+/// <param name="id">Identifies the message to its subscription or group.</param>
 /// <param name="content">The object or the gap for the subscriber.</param>
 internal sealed class Job(HostRef id, HostRef content) : QueuedJob
 {
@@ -11,19 +11,21 @@ internal sealed class Job(HostRef id, HostRef content) : QueuedJob
 
     public HostRef Content => content;
 
-    /// <summary>Whether it only tells the subscriber something, such as a gap. It counts as confirmed when it is taken.</summary>
+    /// <summary>Whether the job is only a notification, such as a gap. It counts as confirmed when it is taken.</summary>
     public bool IsNotice { get; init; }
 
-    /// <summary>Whether it belongs to a group. After a failure it goes back to the dispatcher, which may choose another member.</summary>
+    /// <summary>
+    /// Whether the job belongs to a group. After a failure it goes back to the dispatcher, which may choose another member.
+    /// </summary>
     public bool IsShared { get; init; }
 
-    /// <summary>Whether it goes back, too, if it has to wait here.</summary>
+    /// <summary>Whether the job also goes back to the dispatcher if it waits here for too long.</summary>
     public bool MayMove { get; init; }
 
     /// <summary>Whether its dispatcher keeps the order of keys.</summary>
     public bool IsOrdered { get; init; }
 
-    /// <summary>Whether it may have been handled before it came here.</summary>
+    /// <summary>Whether the message is marked as a possible duplicate: it may have been handled before it reached this worker.</summary>
     public bool IsMarked { get; init; }
 
     /// <summary>The number of attempts that have failed, here or elsewhere.</summary>
@@ -40,7 +42,7 @@ internal sealed class Job(HostRef id, HostRef content) : QueuedJob
 /// <summary>One delivery of a job to the subscriber.</summary>
 internal sealed class Attempt(Job job, Instant at)
 {
-    /// <summary>Its place among the attempts of its worker.</summary>
+    /// <summary>The attempt's node in its worker's list.</summary>
     public LinkedListNode<Attempt> Node => field ??= new(this);
 
     public Job Job => job;
@@ -56,19 +58,19 @@ internal sealed class Attempt(Job job, Instant at)
     public Instant Since { get; set; } = at;
 
     /// <summary>
-    /// The time at which an attempt right before it was confirmed. It and all later ones may only have waited until then.
+    /// The time at which the preceding attempt was confirmed. Until then, this attempt and all later ones may merely have been queued.
     /// </summary>
     public Instant WaitedUntil { get; set; }
 
-    /// <summary>Whether it has no outcome yet.</summary>
+    /// <summary>Whether the attempt has no outcome yet.</summary>
     public bool IsOpen { get; set; } = true;
 
-    /// <summary>Whether the subscriber is at it, and has not gone on to other things.</summary>
+    /// <summary>Whether the subscriber is still handling the message and has not moved on.</summary>
     public bool IsRunning { get; set; } = true;
 
-    /// <summary>Whether the subscriber was asked to give it up, because it was overdue or withdrawn.</summary>
+    /// <summary>Whether the subscriber was asked to stop, because the attempt timed out or the message was withdrawn.</summary>
     public bool IsCancelled { get; set; }
 
-    /// <summary>The host's own object for this attempt, which it needs to cancel it.</summary>
+    /// <summary>The host's object for this attempt. The host needs it for cancellation.</summary>
     public HostRef Delivered { get; set; }
 }

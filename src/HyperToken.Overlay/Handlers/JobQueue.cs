@@ -1,8 +1,8 @@
 namespace HyperToken.Overlay.Handlers;
 
 /// <summary>
-/// Decides which job may begin next: the oldest whose pause is over, and before which no job with its key is unfinished. A subscriber's
-/// <see cref="Worker"/> has one, and so has the dispatcher of a group.
+/// Decides which job starts next: the oldest job whose retry delay is over and that has no unfinished predecessor with the same key. Each
+/// <see cref="Worker"/> and each group's dispatcher has such a queue.
 /// </summary>
 internal sealed class JobQueue<TJob>
     where TJob : QueuedJob
@@ -10,16 +10,16 @@ internal sealed class JobQueue<TJob>
     private readonly PriorityQueue<TJob, long> _ready = new();
     private readonly PriorityQueue<TJob, Instant> _paused = new();
 
-    /// <summary>For each key with an unfinished job, the later ones.</summary>
+    /// <summary>For each key with an unfinished job, the jobs queued behind that job.</summary>
     private readonly Dictionary<object, Queue<TJob>?> _lanes = [];
 
-    /// <summary>The jobs from a barrier on.</summary>
+    /// <summary>The jobs that wait at or behind a barrier. See <see cref="QueuedJob.UnknownKey"/>.</summary>
     private readonly Queue<TJob> _fromBarrier = [];
     private long _added;
     private int _admitted;
     private bool _isBarrierAdmitted;
 
-    /// <summary>The end of the next pause.</summary>
+    /// <summary>The time at which the next retry delay ends.</summary>
     public Instant NextDeadline => _paused.TryPeek(out _, out var at) ? at : Instant.Never;
 
     public bool HasReady => _ready.Count > 0;
@@ -31,14 +31,14 @@ internal sealed class JobQueue<TJob>
         Admit();
     }
 
-    /// <summary>Makes the jobs ready whose pause is over.</summary>
+    /// <summary>Releases the jobs whose retry delay is over.</summary>
     public void Advance(Instant now)
     {
         while (NextDeadline <= now)
             MakeReady(_paused.Dequeue());
     }
 
-    /// <summary>Returns the next job, or null. It holds up those with its key until it is finished.</summary>
+    /// <summary>Returns the next job, or null. The job blocks later jobs with the same key until it is finished.</summary>
     public TJob? Take()
     {
         _ready.TryDequeue(out var job, out _);
@@ -46,7 +46,7 @@ internal sealed class JobQueue<TJob>
         return job;
     }
 
-    /// <summary>Has a job that was taken wait again, in its old place.</summary>
+    /// <summary>Requeues a taken job at its original position.</summary>
     public void PutBack(TJob job, Instant notBefore)
     {
         if (job.Place != JobPlace.Taken)
@@ -56,7 +56,7 @@ internal sealed class JobQueue<TJob>
         Release(job);
     }
 
-    /// <summary>Ends the pause of a job.</summary>
+    /// <summary>Ends a job's retry delay.</summary>
     public void Hurry(TJob job)
     {
         job.NotBefore = Instant.Zero;
@@ -132,14 +132,15 @@ internal sealed class JobQueue<TJob>
 internal abstract class QueuedJob
 {
     /// <summary>
-    /// The key of a job whose real one nobody can tell. It is a barrier: it follows all earlier jobs, and precedes all later ones.
+    /// The key of a job whose real key cannot be determined. Such a job is a barrier: it follows all earlier jobs, and precedes all later
+    /// ones.
     /// </summary>
     public static readonly object UnknownKey = new();
 
-    /// <summary>Jobs with equal keys run one after the other. Null asks for no order.</summary>
+    /// <summary>Jobs with equal keys run one after the other. Null means no ordering.</summary>
     public object? Key { get; init; }
 
-    /// <summary>The end of its pause, or zero if it has none.</summary>
+    /// <summary>The end of the retry delay, or zero if there is none.</summary>
     public Instant NotBefore { get; set; }
 
     public JobPlace Place { get; set; }

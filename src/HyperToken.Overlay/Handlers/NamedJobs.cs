@@ -7,7 +7,9 @@ namespace HyperToken.Overlay.Handlers;
 /// <summary>Translates between the signals of a named subscription and the jobs of its subscriber's <see cref="Worker"/>.</summary>
 internal static class NamedJobs
 {
-    /// <summary>Makes the job of a message. If the subscriber cannot read that, it gets a notice with the same id instead.</summary>
+    /// <summary>
+    /// Creates the job for a message. If the subscriber cannot read the message, it gets a notice with the same id instead.
+    /// </summary>
     public static Job Of(MessageDelivered delivered, HostRef content, object? key, Instant now) =>
         new(new HostRef(delivered.Delivery), content)
         {
@@ -17,10 +19,10 @@ internal static class NamedJobs
             NotBefore = delivered.Pause > TimeSpan.Zero ? now + delivered.Pause : Instant.Zero,
         };
 
-    /// <summary>Names the notice of a gap. Two gaps may be equal, so the box tells them apart.</summary>
+    /// <summary>Creates the id for a gap's notice. Two gaps may be equal, so the box gives each its own identity.</summary>
     public static HostRef IdOf(LogGap gap) => new(new StrongBox<LogGap>(gap));
 
-    /// <summary>Returns the signal that tells the subscription of an outcome, or null if it needs none.</summary>
+    /// <summary>Returns the signal that reports an outcome to the subscription, or null if none is needed.</summary>
     public static NodeSignal? SignalOf(SubscriptionKey key, Job job, Outcome outcome) => (job.Id.Target, outcome.Kind) switch
     {
         (long delivery, OutcomeKind.Confirmed) when job.IsNotice => new DeliverySettled(key, delivery, Outcome.Unreadable),

@@ -5,7 +5,7 @@ internal readonly record struct Outcome(OutcomeKind Kind)
 {
     public const int MaxCauseLength = 200;
 
-    /// <summary>The longest pause before another attempt.</summary>
+    /// <summary>The maximum delay before another attempt.</summary>
     public static readonly TimeSpan MaxPause = TimeSpan.FromDays(1);
 
     public static Outcome Confirmed => new(OutcomeKind.Confirmed);
@@ -16,7 +16,7 @@ internal readonly record struct Outcome(OutcomeKind Kind)
 
     public static Outcome Unreadable => new(OutcomeKind.Unreadable);
 
-    /// <summary>The reason for the operator, or empty. It is cut, because cursors keep it.</summary>
+    /// <summary>The reason for the operator, or empty. It is truncated, because cursors store it.</summary>
     public string Cause
     {
         get => field ?? "";
@@ -33,10 +33,10 @@ internal enum OutcomeKind
 {
     Confirmed,
 
-    /// <summary>It comes back, and the subscriber has never seen it.</summary>
+    /// <summary>The message is handed back, and the subscriber has never seen it.</summary>
     Returned,
 
-    /// <summary>It comes back, and the subscriber may have handled it.</summary>
+    /// <summary>The message is handed back, and the subscriber may have handled it.</summary>
     Abandoned,
 
     /// <summary>An attempt has failed, and another one follows after the pause. A late confirmation still counts.</summary>

@@ -4,17 +4,17 @@ using HyperToken.Overlay.Wiring;
 namespace HyperToken.Overlay.Handlers;
 
 /// <summary>
-/// Stands between one subscriber and its named subscription, its group or its topic. Messages wait here and not in a mailbox, so they can
-/// still be withdrawn or go to another member, and their time-out begins only when the subscriber takes them.
+/// Buffers messages between one subscriber and its named subscription, its group or its topic. Messages wait here and not in a mailbox, so
+/// they can still be withdrawn or go to another member, and their time-out begins only when the subscriber takes them.
 /// </summary>
 internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
 {
-    /// <summary>A group's message that has waited here for so long goes back, because another member may be idle.</summary>
+    /// <summary>A group's message that has waited here this long goes back to the dispatcher, because another member may be idle.</summary>
     public static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(250);
 
     private const int MaxPrefetch = 512;
 
-    /// <summary>A member asks for as many messages in advance as it handles in this time, so it never waits for the network.</summary>
+    /// <summary>A member prefetches as many messages as it handles in this time, so it never waits for the network.</summary>
     private static readonly TimeSpan PrefetchTime = TimeSpan.FromMilliseconds(100);
 
     private readonly JobQueue<Job> _queue = new();
@@ -23,14 +23,14 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     /// <summary>The attempts that are open or running, oldest first.</summary>
     private readonly LinkedList<Attempt> _attempts = [];
 
-    /// <summary>Held attempts are open and run no more. Cancelled ones count while they still run.</summary>
+    /// <summary>A held attempt is open but has stopped running. A cancelled attempt counts while it still runs.</summary>
     private (int Open, int Running, int Held, int Cancelled) _counts;
 
     /// <summary>The moving average of the time from taking a message to confirming it.</summary>
     private TimeSpan? _usualTime;
 
     /// <summary>
-    /// Whether messages have waited too long, and the subscriber has not asked for one since. It wants none in advance then.
+    /// Whether messages have waited too long, and the subscriber has not asked for one since. Prefetching is off in this state.
     /// </summary>
     private bool _isStuck;
     private Instant _checkAt = Instant.Never;
@@ -42,7 +42,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
 
     public bool IsStopping { get; private set; }
 
-    /// <summary>How many of a group's messages the subscriber wants to have at once.</summary>
+    /// <summary>The number of a group's messages that the subscriber can hold at once.</summary>
     public int Room { get; private set; } = 1;
 
     /// <summary>Whether a subscriber that waits should call <see cref="Take"/>.</summary>
@@ -67,7 +67,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
             CheckBy(now + MaxWait);
     }
 
-    /// <summary>Begins the next attempt. Returns null if no message is ready, or if the subscriber has enough.</summary>
+    /// <summary>Begins the next attempt. Returns null if no message is ready, or if the subscriber is at its limit.</summary>
     public Attempt? Take(Instant now)
     {
         _isStuck &= !HasRoom;
@@ -88,7 +88,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         return attempt;
     }
 
-    /// <summary>Notes that the subscriber has gone on from a message. It may still confirm it.</summary>
+    /// <summary>Records that the subscriber has moved on from a message. The message can still be confirmed.</summary>
     public void Pass(Attempt attempt, Instant now)
     {
         if (!attempt.IsRunning)
@@ -103,10 +103,10 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         ReportRoom();
     }
 
-    /// <summary>Lets the time-out begin again.</summary>
+    /// <summary>Restarts the time-out.</summary>
     public static void Extend(Attempt attempt, Instant now) => attempt.Since = now;
 
-    /// <summary>It counts even after a failure or a time-out, and then withdraws the repetition.</summary>
+    /// <summary>Confirms a message. A confirmation after a failure or a time-out still counts, and cancels the redelivery.</summary>
     public void Confirm(Attempt attempt, Instant now)
     {
         if (attempt.Job.IsConfirmed)
@@ -115,7 +115,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         attempt.Job.IsConfirmed = true;
         if (attempt.IsOpen)
         {
-            // Behind a router or a stash, later messages have only waited so far.
+            // Behind a router or a stash, later messages have only been queued until now.
             if (_counts.Held > 0)
                 attempt.Node.Next?.Value.WaitedUntil = now;
 
@@ -137,35 +137,37 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
 
     public void Park(Attempt attempt, string cause, Instant now) => End(attempt, now, new Outcome(OutcomeKind.Parked) { Cause = cause });
 
-    /// <summary>Fails the messages that the subscriber has gone on from without a confirmation, because it has forgotten them.</summary>
+    /// <summary>
+    /// Fails the unconfirmed messages that the subscriber has moved on from, because a restarted subscriber has lost them.
+    /// </summary>
     public void FailHeld(string cause, Instant now)
     {
         foreach (var attempt in _attempts.Where(each => !each.IsRunning).ToArray())
             Fail(attempt, cause, pause: null, now);
     }
 
-    /// <summary>Forgets a message that somebody else has confirmed, taken over or skipped.</summary>
+    /// <summary>Drops a message that was confirmed elsewhere, reassigned or skipped.</summary>
     public void Withdraw(HostRef id)
     {
         if (_jobs.TryGetValue(id, out var job))
             Finish(job, outcome: null);
     }
 
-    /// <summary>Ends the pause of a message that has failed.</summary>
+    /// <summary>Ends the retry delay of a failed message.</summary>
     public void Hurry(HostRef id)
     {
         if (_jobs.TryGetValue(id, out var job))
             _queue.Hurry(job);
     }
 
-    /// <summary>Gives back the messages that wait. The subscriber may still finish those that it has.</summary>
+    /// <summary>Hands back the queued messages. The subscriber may still finish the messages that it has taken.</summary>
     public void Stop()
     {
         IsStopping = true;
         GiveBack(static job => job.Latest is not ({ IsOpen: true } or { IsRunning: true }));
     }
 
-    /// <summary>Gives back all messages.</summary>
+    /// <summary>Hands back all messages.</summary>
     public void Close()
     {
         IsStopping = true;
@@ -209,7 +211,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         Extend(attempt, now);
         Cancel(attempt);
 
-        // A failure would let another member, or the next message with its key, run beside this attempt.
+        // A failure would let another member, or the next message with its key, run concurrently with this attempt.
         var wouldFreeKey = attempt.Job.IsOrdered || (attempt.Job.Key is not null && attempt.Number >= rules.MaxAttempts);
         if (!attempt.IsRunning || !wouldFreeKey)
             FailOverdue(attempt, now);
@@ -239,7 +241,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         output.Settle(job, outcome);
         job.NotBefore = now + outcome.Pause;
 
-        // While the subscriber is still at it, another attempt would run beside this one.
+        // Do not retry while the handler is still running, or two attempts would overlap.
         if (!attempt.IsRunning)
             TryAgain(job);
     }
@@ -271,7 +273,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
 
         _queue.Finish(job);
 
-        // The dispatcher must know of less room first, or it would fill the place that the outcome frees.
+        // Report a reduced capacity first, or the dispatcher would refill the slot that the outcome frees.
         ReportRoom();
         if (outcome is { } known)
             output.Settle(job, known);
@@ -307,7 +309,7 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
         _counts.Cancelled += attempt is { IsCancelled: true, IsRunning: true } ? step : 0;
     }
 
-    /// <summary>The room is what the subscriber holds, what it can work on, and what it fetches in advance.</summary>
+    /// <summary>The capacity is the sum of the messages that the subscriber holds, can handle concurrently, and prefetches.</summary>
     private void ReportRoom()
     {
         var free = rules.MaxRunning - _counts.Cancelled;
@@ -321,16 +323,16 @@ internal sealed class Worker(HandlerRules rules, IWorkerOutput output)
     }
 }
 
-/// <summary>Hears what a <see cref="Worker"/> decides. No call may enter the worker again.</summary>
+/// <summary>Receives the decisions of a <see cref="Worker"/>. Implementations must not call back into the worker.</summary>
 internal interface IWorkerOutput
 {
     void Settle(Job job, Outcome outcome);
 
     /// <summary>
-    /// Asks the subscriber to give an attempt up. The call is repeated after each time-out for which that goes on running.
+    /// Asks the subscriber to cancel an attempt. The call is repeated after each time-out while the attempt keeps running.
     /// </summary>
     void Cancel(Attempt attempt);
 
-    /// <summary>Says that <see cref="Worker.Room"/> has changed.</summary>
+    /// <summary>Reports that <see cref="Worker.Room"/> has changed.</summary>
     void OnRoom(int room);
 }

@@ -15,10 +15,10 @@ namespace HyperToken.Overlay.Log;
 /// </summary>
 internal sealed class LogComponent : INodeComponent
 {
-    /// <summary>A reader pauses after so many entries, so that a long replay holds up nothing else.</summary>
+    /// <summary>A reader yields after this many entries, so that a long replay does not block other work.</summary>
     public const int EntriesPerTurn = 64;
 
-    /// <summary>The time between two rounds of housekeeping, in which old things expire and partners are asked.</summary>
+    /// <summary>The interval of housekeeping, which expires old state and polls the partners.</summary>
     private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
 
     private readonly LogContext _context;
@@ -46,7 +46,7 @@ internal sealed class LogComponent : INodeComponent
     private readonly SubscriptionSteering _steering;
     private readonly IdleWatch _idle;
 
-    /// <summary>The latest question of each kind from each peer. Answers cost searches, so a flood of questions gets few.</summary>
+    /// <summary>The latest query of each kind from each peer. Each response costs a search, so a flood of queries is coalesced.</summary>
     private readonly OrderedDictionary<(LogPeer From, LogMessage.SaysOneofCase Kind), LogMessage> _questions = [];
     private Instant _tickedAt;
     private long _bytesRead;
@@ -91,7 +91,7 @@ internal sealed class LogComponent : INodeComponent
 
     public Instant NextDeadline { get; private set; }
 
-    /// <summary>A log that only answers others needs no partners.</summary>
+    /// <summary>A log that only responds to other logs needs no partners.</summary>
     private bool NeedsPartners =>
         _file is not null || _subscriptions.All.Count > 0 || _cursors.All.Count > 0 || _copies.NextDeadline != Instant.Never;
 
@@ -175,7 +175,7 @@ internal sealed class LogComponent : INodeComponent
             _sender.NextDeadline) + -_context.Offset;
     }
 
-    /// <summary>Writes what waits for the file, and ends every subscription.</summary>
+    /// <summary>Commits the pending changes to the file, and ends every subscription.</summary>
     public void Close()
     {
         if (_handOver.HasFailed && _file is null)
@@ -196,7 +196,7 @@ internal sealed class LogComponent : INodeComponent
         [.. _subscriptions.All.Where(each => !each.Key.IsTransient).Select(each => each.Report())
             .OrderByDescending(each => (each.Delay, each.Gaps))])
     {
-        // The watch may not have noticed yet that one of them runs here again.
+        // The monitor may not have noticed yet that a subscription is running here again.
         Unattended = [.. _idle.Reports.ExceptBy(_subscriptions.All.Select(each => (each.Key.ShownTopic, each.Key.ShownName)),
             each => (each.Topic, each.Name))],
     };
@@ -278,7 +278,9 @@ internal sealed class LogComponent : INodeComponent
             _context.Signal(new LogHandedOver());
     }
 
-    /// <summary>Whether the file or another peer may get an entry. This checks or makes its signature if that was postponed.</summary>
+    /// <summary>
+    /// Whether the file or another peer may get an entry. This verifies or creates the signature if that step was deferred.
+    /// </summary>
     private bool MayPassOn(LogEntry entry)
     {
         if (entry.IsOwnUnsigned)
@@ -321,7 +323,7 @@ internal sealed class LogComponent : INodeComponent
         _idle.Advance();
     }
 
-    /// <summary>Walks on through the streams, which fetches what the file lacks. Returns true if it could go on at once.</summary>
+    /// <summary>Advances the file's reader, which fetches the entries that the file lacks. Returns true if more work is ready.</summary>
     private bool FillFile()
     {
         for (var budget = EntriesPerTurn; budget > 0; budget--)

@@ -8,19 +8,19 @@ using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Log;
 
-/// <summary>The surroundings that all parts of one log share.</summary>
+/// <summary>The settings and services that all parts of one log share.</summary>
 /// <param name="Self">The peer.</param>
 /// <param name="Member">Its address in a cluster, or empty.</param>
 /// <param name="Settings">The settings of the log.</param>
 /// <param name="Peer">The settings of the peer.</param>
 /// <param name="Output">The host.</param>
-/// <remarks>Its times go into files, so they count from 1970 and not from the start of the peer.</remarks>
+/// <remarks>The log's times are stored in files, so they count from 1970 and not from the start of the peer.</remarks>
 internal sealed record LogContext(Contact Self, string Member, LogSettings Settings, PeerSettings Peer, INodeOutput Output)
     : ComponentContext(Output)
 {
     private long _deliveries;
 
-    /// <summary>Whether it belongs to a cluster. Then it believes only other members.</summary>
+    /// <summary>Whether the node belongs to a cluster. If so, the log trusts only other members.</summary>
     public bool IsMember => Member.Length > 0;
 
     /// <summary>How far the log's clock is ahead of the peer's. It is fixed, so that the log's time never jumps.</summary>
@@ -29,24 +29,26 @@ internal sealed record LogContext(Contact Self, string Member, LogSettings Setti
     /// <summary>The time at which the peer started.</summary>
     public required Instant StartedAt { get; init; }
 
-    /// <summary>Whether strangers cannot join the network. Only then does it keep the cursors of groups for peers outside a cluster.</summary>
+    /// <summary>
+    /// Whether the network is closed to unknown peers. Only then does the log keep group cursors for peers outside a cluster.
+    /// </summary>
     public bool IsPrivate { get; init; }
 
-    /// <summary>Signs what the peer has published in a closed cluster without a signature.</summary>
+    /// <summary>Signs the messages that the peer has published unsigned in a closed cluster.</summary>
     public MessageSigner? Signer { get; init; }
 
     public LogCounters Counters { get; } = new();
 
     public bool ChecksSignatures => Self.IsSigned && Peer.Signatures != SignaturePolicy.Off;
 
-    /// <summary>The most that one answer to a read may hold.</summary>
+    /// <summary>The maximum size of a response to a read request.</summary>
     public int PageBytes => Math.Min(256 << 10, Peer.Broadcast.MaxFramePayloadBytes);
 
     public long NextDelivery() => ++_deliveries;
 
     public ulong AgeOf(Instant time) => (ulong)Math.Max(0, Now.Micros - time.Micros);
 
-    /// <summary>The result is late by the time that the age has travelled, and never early.</summary>
+    /// <summary>Converts an age from another peer to a local time. The result is late by the transit time, and never early.</summary>
     public Instant TimeOf(ulong age) => new(Now.Micros - (long)Math.Min(age, (ulong)Now.Micros));
 }
 

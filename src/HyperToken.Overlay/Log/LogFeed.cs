@@ -5,8 +5,8 @@ using HyperToken.Overlay.Broadcast.Repair;
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// Passes the broadcasts that a peer keeps to its log. It runs in the peer's thread, and its results may go to another. The first news
-/// hold all that the peer remembers, so a log may start when it is first needed.
+/// Passes the broadcasts that a peer keeps to its log. It runs in the peer's thread, and its results may go to another thread. The first
+/// update contains all messages that the peer retains, so a log may start when it is first needed.
 /// </summary>
 internal sealed class LogFeed
 {
@@ -17,20 +17,23 @@ internal sealed class LogFeed
 
     /// <param name="memory">The peer's memory.</param>
     /// <param name="now">The time by the peer's clock.</param>
-    /// <param name="offset">How far the log's clock is ahead of that.</param>
+    /// <param name="offset">How far the log's clock is ahead of the peer's.</param>
     public LogFeed(MessageMemory memory, Instant now, TimeSpan offset)
     {
         (_memory, _offset) = (memory, offset);
         for (var i = 0; i < memory.Window.Count; i++)
             _fresh.Add(memory.Window[i]);
 
-        // They may leave the memory before the next news, and archived ones would lose their bytes.
+        // The messages may be evicted before the next update, and archived messages would then lose their bytes.
         _fresh.ForEach(static held => held.Restore());
         _evicted = [.. FindEvicted(now)];
         memory.Fresh = _fresh;
     }
 
-    /// <summary>Takes what has arrived since the last call, which may be <see cref="LogNews.None"/>. Call it between the peer's turns.</summary>
+    /// <summary>
+    /// Takes the broadcasts that have arrived since the last call, which may be <see cref="LogNews.None"/>. Call it between the peer's
+    /// turns.
+    /// </summary>
     public LogNews Take()
     {
         if (_fresh.Count == 0 && _evicted.Length == 0)
@@ -43,8 +46,8 @@ internal sealed class LogFeed
     }
 
     /// <summary>
-    /// Gives the peer its own messages from before a restart, so that repair offers them when it has joined. They keep their numbers and
-    /// their age, so no peer delivers one twice.
+    /// Gives the peer its own messages from before a restart, so that repair offers them once the peer has joined. They keep their sequence
+    /// numbers and their age, so no peer delivers one twice.
     /// </summary>
     public void Restore(IEnumerable<LogEntry> own, Instant now)
     {
@@ -84,9 +87,9 @@ internal sealed class LogFeed
         new(held.Stream, held.Sequence, held.Envelope.Range.Last, held.ReceivedAt + _offset, held.Envelope.Bytes, IsChunked: false);
 }
 
-/// <summary>A peer's news for its log.</summary>
-/// <param name="Envelopes">The broadcasts that it has received or published. Each chunk is still an entry of its own.</param>
-/// <param name="Evicted">For each stream, the last message that had left its memory before the log started.</param>
+/// <summary>An update from a peer to its log.</summary>
+/// <param name="Envelopes">The broadcasts that the peer has received or published. Each chunk is still an entry of its own.</param>
+/// <param name="Evicted">For each stream, the last message that was evicted from the peer's memory before the log started.</param>
 internal sealed record LogNews(IReadOnlyList<(LogEntry Entry, MessageForm Form)> Envelopes, IReadOnlyList<(StreamId Stream, DatedNumber Last)> Evicted)
 {
     public static readonly LogNews None = new([], []);

@@ -11,16 +11,16 @@ namespace HyperToken.Overlay.Log;
 /// </summary>
 /// <param name="self">The peer.</param>
 /// <param name="feed">The peer's broadcasts.</param>
-/// <param name="unsent">The peer's memory if the log has a file: its packs follow the pace of the commits. Otherwise null.</param>
-/// <param name="output">Takes the signals for the log.</param>
+/// <param name="unsent">The peer's memory if the log has a file, so that commits can pace the packs. Otherwise null.</param>
+/// <param name="output">Receives the signals for the log.</param>
 internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? unsent, INodeOutput output)
 {
     private const int UsualMaxBytes = 64 << 20;
 
-    /// <summary>The memory that a signal takes beside its content.</summary>
+    /// <summary>The memory overhead of a signal, in bytes.</summary>
     private const int Overhead = 512;
 
-    /// <summary>The most own messages whose callers wait for disks.</summary>
+    /// <summary>The maximum number of this peer's messages whose callers wait for a commit.</summary>
     public const int MaxPublishers = 4096;
 
     private readonly int _maxBytes = UsualMaxBytes;
@@ -32,17 +32,19 @@ internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? unsen
 
     public MemoryShare Memory { init => _maxBytes = value.Of(UsualMaxBytes); }
 
-    /// <summary>The entries and frames of other peers that found no room. Replay fetches the entries later.</summary>
+    /// <summary>
+    /// The number of other peers' entries and frames that were dropped because the mailbox was full. Replay fetches the entries later.
+    /// </summary>
     public long Dropped { get; private set; }
 
-    /// <summary>Whether the peer may publish another message. This ends before anything has to be dropped.</summary>
+    /// <summary>Whether the peer may publish another message. It turns false before anything has to be dropped.</summary>
     public bool MayPublish => _publishers < MaxPublishers && _bytes < _maxBytes / 2;
 
     private bool IsFull => _bytes > _maxBytes;
 
     public void OnFrame(PeerId from, LogFrame frame, int bytes)
     {
-        // A log that has just started must know the peer's broadcasts before it answers a question about them.
+        // A log that has just started must know the peer's broadcasts before it responds to a request about them.
         if (_isNew)
             Flush();
 
@@ -52,21 +54,21 @@ internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? unsen
             Send(new LogFrameArrived(from, frame, bytes + Overhead));
     }
 
-    /// <summary>Begins a publisher's wait. Call it in the turn in which the message gets its number.</summary>
+    /// <summary>Begins a publisher's wait. Call it in the turn in which the message gets its sequence number.</summary>
     public void AwaitDisk(DiskWait wait)
     {
         _waits.Add(wait);
         _publishers++;
     }
 
-    /// <summary>Takes a signal of the log. It ignores those that say nothing about room.</summary>
+    /// <summary>Handles a signal from the log. Ignores signals that do not affect capacity.</summary>
     public void Handle(NodeSignal signal)
     {
         _bytes -= (signal as LogInputRead)?.Bytes ?? 0;
         _publishers -= signal is DiskWaitEnded ? 1 : 0;
     }
 
-    /// <summary>Hands the log what the peer's turn has brought.</summary>
+    /// <summary>Passes the broadcasts and waits of this turn to the log.</summary>
     public void Flush()
     {
         _isNew = false;
@@ -81,7 +83,7 @@ internal sealed class LogGateway(PeerId self, LogFeed feed, MessageMemory? unsen
         _waits = [];
     }
 
-    /// <summary>Nobody else may have this peer's own messages, so those are never dropped.</summary>
+    /// <summary>Never drops this peer's own messages, because no other copy may exist.</summary>
     private LogNews DropOthers(LogNews news)
     {
         var own = news.Envelopes.Where(each => each.Entry.Envelopes().First().OpenAll()[0].Origin == self).ToArray();

@@ -16,7 +16,7 @@ internal sealed record LogSettings
     /// <summary>Null unless the user has set it.</summary>
     public int? MaxUnconfirmed { get; init; }
 
-    /// <summary>The most unconfirmed messages of an actor or a stream.</summary>
+    /// <summary>The maximum number of unconfirmed messages of an actor or a stream.</summary>
     public int SubscriberWindow => MaxUnconfirmed ?? 64;
 
     public TimeSpan ConfirmTimeout { get; init; } = TimeSpan.FromSeconds(30);

@@ -3,9 +3,9 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// Restores the order in which each origin published its broadcasts. The overlay delivers each of them once, but a repaired one
-/// arrives after later ones. Messages behind a gap wait for a limited time, then the gap is given up. For a new
-/// origin, counting starts with the first message that arrives, or with the earliest that arrives within a moment.
+/// Restores the order in which each origin published its broadcasts. The overlay delivers each of them once, but a repaired one arrives
+/// after later ones. Messages behind a gap wait for a limited time, then the gap is skipped. For a new origin, counting starts with the
+/// first message that arrives, or with the earliest that arrives within the settle time.
 /// </summary>
 /// <typeparam name="TItem">The type of the ordered items.</typeparam>
 internal sealed class OriginOrder<TItem>
@@ -19,14 +19,14 @@ internal sealed class OriginOrder<TItem>
     private int _held;
 
     /// <param name="patience">The maximum time that a message waits for an earlier one.</param>
-    /// <param name="maxHeld">The maximum number of waiting messages over all origins, at least 1. Beyond it, a gap is given up.</param>
+    /// <param name="maxHeld">The maximum number of waiting messages over all origins, at least 1. Beyond it, a gap is skipped.</param>
     /// <param name="maxOrigins">
-    /// The maximum number of origins to remember, at least 1. Beyond it, the one that was silent for longest is forgotten.
+    /// The maximum number of origins to remember, at least 1. Beyond it, the least recently active origin is evicted.
     /// </param>
-    /// <param name="counters">Counts the gaps that are given up. Messages that fill them later are still passed on, out of order.</param>
+    /// <param name="counters">Counts the gaps that are skipped. Messages that fill them later are still passed on, out of order.</param>
     /// <param name="settleTime">
-    /// How long the first messages of an origin wait after the earliest of them. A peer that has just started gets the latest first, and then by repair
-    /// those that were published since its start.
+    /// How long to wait for still earlier messages of a new origin after its earliest message so far has arrived. A peer that has just
+    /// started receives the latest messages first. Repair then delivers the rest of those published since its start.
     /// </param>
     public OriginOrder(TimeSpan patience, int maxHeld, int maxOrigins, RelayCounters counters, TimeSpan settleTime = default)
     {
@@ -43,17 +43,18 @@ internal sealed class OriginOrder<TItem>
     public int Held => _held;
 
     /// <summary>
-    /// Until when the receiver is new. It may hear messages from before its time, and gets none that are earlier than the first of their origin.
+    /// The time until which the receiver counts as new. A new receiver may be sent messages from before its start. Messages older than the
+    /// first one passed on for their origin are dropped.
     /// </summary>
     public Instant NewUntil { get; init; } = Instant.Zero;
 
-    /// <summary>The number of messages that a new receiver did not get for that reason.</summary>
+    /// <summary>The number of messages dropped because of <see cref="NewUntil"/>.</summary>
     public long TooEarly { get; private set; }
 
-    /// <summary>The time at which the next gap is given up.</summary>
+    /// <summary>The time at which the next gap is skipped.</summary>
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
-    /// <summary>Whether the first message that arrives of an incarnation waits for earlier ones.</summary>
+    /// <summary>Whether the first message received from an incarnation waits for earlier ones.</summary>
     private bool WaitsForEarlier => _settleTime > TimeSpan.Zero;
 
     /// <summary>Adds a message that has arrived for the first time.</summary>
@@ -73,7 +74,7 @@ internal sealed class OriginOrder<TItem>
 
         if (incarnation < stream.Incarnation || sequence < stream.Next)
         {
-            // A receiver that is new hears nothing from before the first message, so that the order is never broken.
+            // A new receiver gets nothing older than its first message, so that the order is never broken.
             if (!stream.BeginsLate || (stream.HasBegun && (incarnation, sequence).CompareTo(stream.First) >= 0))
                 next(item);
             else
@@ -93,7 +94,7 @@ internal sealed class OriginOrder<TItem>
         PassOn(stream, next);
     }
 
-    /// <summary>Has an origin that is not known yet counted from its very first message. Call it before <see cref="Add"/>.</summary>
+    /// <summary>Expects an unknown origin's messages from sequence number 1. Call it before <see cref="Add"/>.</summary>
     public void ExpectFromStart(in PeerId origin, ulong incarnation, Instant now, Action<TItem> next)
     {
         if (!_streams.ContainsKey(origin))
@@ -104,7 +105,7 @@ internal sealed class OriginOrder<TItem>
     public bool IsHeld(in PeerId origin, ulong incarnation, ulong sequence) =>
         _streams.TryGetValue(origin, out var stream) && stream.Incarnation == incarnation && stream.Held.ContainsKey(sequence);
 
-    /// <summary>Gives up gaps that have lasted too long.</summary>
+    /// <summary>Skips the gaps that have timed out.</summary>
     public void Advance(Instant now, Action<TItem> next)
     {
         ArgumentNullException.ThrowIfNull(next);
@@ -120,7 +121,7 @@ internal sealed class OriginOrder<TItem>
         SetDeadline();
     }
 
-    /// <summary>Gives up the gap for which others have waited the longest.</summary>
+    /// <summary>Skips the gap behind which messages have waited the longest.</summary>
     public void GiveUpOldest(Action<TItem> next)
     {
         GiveUp(_streams.Values.MinBy(stream => stream.WaitingSince.Micros)!, next);
@@ -137,7 +138,7 @@ internal sealed class OriginOrder<TItem>
                 if (!stream.HasBegun)
                     GiveUp(stream, next);
 
-                // The receiver was there before this incarnation, so it waits for the first messages as for any other gap.
+                // The receiver was running before this incarnation, so it waits for the first messages as for any other gap.
                 FlushAll(stream, next);
                 stream.Incarnation = incarnation;
                 stream.Next = WaitsForEarlier ? 1 : sequence;
@@ -158,7 +159,9 @@ internal sealed class OriginOrder<TItem>
         return stream;
     }
 
-    /// <summary>Begins with the very first message at once, and waits after each that is earlier than all before.</summary>
+    /// <summary>
+    /// Starts the stream immediately at sequence number 1. Otherwise restarts the settle time for each new lowest sequence number.
+    /// </summary>
     private void Settle(Stream stream, ulong sequence, Instant now)
     {
         if (sequence == 1)
@@ -230,7 +233,7 @@ internal sealed class OriginOrder<TItem>
 
     private sealed class Stream
     {
-        /// <summary>Sequences count from 1.</summary>
+        /// <summary>Sequence numbers start at 1.</summary>
         public const ulong NotBegun = 0;
 
         private Instant _beginsAt = Instant.Never;
@@ -241,7 +244,7 @@ internal sealed class OriginOrder<TItem>
 
         public bool HasBegun => Next != NotBegun;
 
-        /// <summary>Whether the receiver was new when it first heard the origin.</summary>
+        /// <summary>Whether the receiver was new when the origin's first message arrived.</summary>
         public bool BeginsLate { get; init; }
 
         /// <summary>The first message of the origin that was passed on.</summary>

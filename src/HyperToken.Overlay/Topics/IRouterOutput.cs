@@ -5,7 +5,9 @@ using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Topics;
 
-/// <summary>The services that a <see cref="TopicRouter"/> needs of its own node. No call may enter the router again.</summary>
+/// <summary>
+/// The services that a <see cref="TopicRouter"/> needs from its own node. Implementations must not call back into the router.
+/// </summary>
 internal interface IRouterOutput
 {
     /// <inheritdoc cref="SendPacket"/>

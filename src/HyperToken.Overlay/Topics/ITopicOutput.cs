@@ -4,30 +4,32 @@ using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Topics;
 
-/// <summary>Hands objects to the subscribers of a node. These are calls and not signals, because each object makes one.</summary>
+/// <summary>Hands objects to the subscribers of a node. These are calls and not signals, because they run once per object.</summary>
 internal interface ITopicOutput
 {
     /// <summary>Hands over an object from another node.</summary>
     void Deliver(TopicMessage message, ReadOnlySpan<HostRef> receivers);
 
-    /// <summary>Hands over an object of this node, which nobody has to deserialize.</summary>
+    /// <summary>Hands over an object of this node, which needs no deserialization.</summary>
     void DeliverOwn(HostRef message, ReadOnlySpan<HostRef> receivers);
 
-    /// <summary>Hands an object to the worker of a group's member. The answer is a <see cref="SettleTask"/>.</summary>
+    /// <summary>Hands an object to the worker of a group's member. The response is a <see cref="SettleTask"/>.</summary>
     void Deliver(TopicMessage message, OpenTask task);
 
     /// <inheritdoc cref="Worker.Withdraw"/>
     void Withdraw(OpenTask task);
 
-    /// <summary>Returns the key by which a member orders an object, or <see cref="QueuedJob.UnknownKey"/> if it cannot read that.</summary>
+    /// <summary>
+    /// Returns the key by which a member orders an object, or <see cref="QueuedJob.UnknownKey"/> if the member cannot read the object.
+    /// </summary>
     object? KeyOf(TopicMessage message, HostRef member);
 
-    /// <summary>The answer is a <see cref="GapHeard"/>, when the application has got the gap.</summary>
+    /// <summary>Reports a gap to a member. The response is a <see cref="GapHeard"/>, once the application has received the gap.</summary>
     void ReportGap(SubscriptionKey group, LogGap gap, HostRef member);
 
-    /// <summary>A member is leaving its group, and should begin nothing new.</summary>
+    /// <summary>A member is leaving its group, and should take no new messages.</summary>
     void StopMember(HostRef member);
 
-    /// <summary>A member has left its group, and nothing more will come.</summary>
+    /// <summary>A member has left its group, and receives no more messages.</summary>
     void CloseMember(HostRef member);
 }

@@ -5,12 +5,16 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Topics;
 
-/// <summary>Describes the broadcast of a selective topic's object that its publisher has made only when it heard of a log.</summary>
+/// <summary>
+/// Describes a delayed broadcast of a selective topic's object. The publisher sends it when it learns that a log wants the topic.
+/// </summary>
 /// <param name="Delay">The age of the object at the time of its broadcast.</param>
-/// <param name="Dropped">If this is not 0, there is no object: the broadcast stands for so many that the publisher no longer had.</param>
+/// <param name="Dropped">
+/// If not 0, the broadcast has no object, and reports this many objects that the publisher had already dropped.
+/// </param>
 internal readonly record struct LateBroadcast(TimeSpan Delay, ulong Dropped)
 {
-    /// <summary>Reads the payload of a topic's broadcast without copying it. Returns null if that was not late.</summary>
+    /// <summary>Reads the payload of a topic's broadcast without copying it. Returns null if the broadcast was not late.</summary>
     public static LateBroadcast? Of(ReadOnlyMemory<byte> payload)
     {
         var (delay, dropped) = (0UL, 0UL);
@@ -31,8 +35,8 @@ internal readonly record struct LateBroadcast(TimeSpan Delay, ulong Dropped)
         [.. payload, .. Write(new() { DelayMillis = (ulong)Delay.TotalMilliseconds })];
 
     /// <summary>
-    /// Returns the payload that stands for the dropped objects. Their number comes first, because earlier versions find a topic's objects
-    /// by the first field, and would report this one as unreadable.
+    /// Returns the payload that stands for the dropped objects. Their count comes first, because earlier versions find a topic's objects by
+    /// the first field, and would report this payload as unreadable.
     /// </summary>
     public byte[] InsteadOfObjects(string topic) =>
         AddTo([.. Write(new() { Dropped = Dropped }), .. Write(new() { Topic = topic, IsSelective = true })]);

@@ -2,7 +2,7 @@ namespace HyperToken.Overlay.Topics;
 
 /// <summary>
 /// The topic of a named subscription or a group, which may stand for a pattern. A line break before a pattern keeps it apart from the topic
-/// of that very name, also in the files and registries of earlier versions.
+/// of the same name, including in the files and registries of earlier versions.
 /// </summary>
 internal static class LoggedTopic
 {
@@ -11,7 +11,7 @@ internal static class LoggedTopic
     /// <summary>Returns null if it is a single topic.</summary>
     public static string? PatternOf(string topic) => topic is ['\n', .. var pattern] && HasWildcard(pattern) ? pattern : null;
 
-    /// <summary>Returns the topic or the pattern as its user has written it.</summary>
+    /// <summary>Returns the topic or the pattern as the user wrote it.</summary>
     public static string Show(string topic) => PatternOf(topic) ?? topic;
 
     public static bool HasWildcard(string name) => TopicPattern.IsValid(name) && name.Split('.').Any(word => word is "*" or ">");

@@ -6,7 +6,7 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>
-/// The id and the time that a publisher has given an object. They travel in the payload, so they are the same on every way.
+/// The id and the time that a publisher has given an object. They travel in the payload, so they are the same on every route.
 /// </summary>
 /// <param name="Id">The id, or 0 if there is none.</param>
 /// <param name="At">Since 1970, by the publisher's clock.</param>
@@ -16,7 +16,9 @@ internal readonly record struct ObjectStamp(ulong Id, Instant At)
 
     public DateTimeOffset Time => new Instant(Math.Clamp(At.Micros, 0, MaxMicros)).ToDate(DateTimeOffset.UnixEpoch);
 
-    /// <summary>Reads a broadcast's stamp without copying it. Earlier versions write none, so its own id and arrival stand in.</summary>
+    /// <summary>
+    /// Reads a broadcast's stamp without copying it. Earlier versions write none, so the broadcast's id and arrival time are the fallback.
+    /// </summary>
     public static ObjectStamp Of(EnvelopeBody broadcast, Instant arrivedAt) =>
         broadcast.Type == TopicMessage.MessageType && In(broadcast.Payload) is { Id: not 0 } stamp
             ? stamp

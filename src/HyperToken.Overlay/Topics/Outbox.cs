@@ -5,19 +5,21 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>
-/// Sends this node's messages of selective topics, and keeps them for a while. News of a subscription takes time to get here, more so
-/// across a partition. When it comes, its node gets what was published meanwhile.
+/// Sends this node's messages of selective topics, and retains them for a while. A new registration takes time to arrive, especially across
+/// a partition. When it arrives, its node is sent the messages published in the meantime.
 /// </summary>
 /// <remarks>
-/// A log that this node hears of may have been away for long, and all nodes that knew of it may have restarted. So it gets everything that
-/// is kept, and the number of messages that are not. A new subscription skips both by their age.
+/// A newly discovered log may have been offline for a long time, and all nodes that knew of it may have restarted. So that log is sent all
+/// retained messages, and the count of the dropped ones. A new subscription skips both because of their age.
 /// </remarks>
 internal sealed class Outbox(TopicContext context, IRouterOutput output, SessionTable sessions, Registry registry)
 {
-    /// <summary>The most topics whose dropped messages are counted. Beyond it, the topic that was counted first is forgotten.</summary>
+    /// <summary>
+    /// The maximum number of topics whose dropped messages are counted. Beyond it, the topic that was counted first is forgotten.
+    /// </summary>
     public const int MaxCountedTopics = 4096;
 
-    /// <summary>More than the bytes that <see cref="LateBroadcast"/> adds to a payload.</summary>
+    /// <summary>An upper estimate of the bytes that <see cref="LateBroadcast"/> adds to a payload.</summary>
     private const int LateBytes = 16;
 
     private const string TooManyTopics = "This node has published too many selective topics to count the expired objects of each. " +
@@ -31,7 +33,7 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
 
     public Instant NextDeadline => _kept.TryPeek(out var oldest) ? oldest.At + context.Repair.Window : Instant.Never;
 
-    /// <summary>Returns the number of other nodes that it was sent to, and whether the host has to broadcast it too.</summary>
+    /// <summary>Returns the number of other nodes that the message was sent to, and whether the host has to broadcast it too.</summary>
     public (int Nodes, bool NeedsBroadcast) Publish(string topic, ReadOnlyMemory<byte> payload, bool isBroadcastAnyway)
     {
         CatchUpLogs();
@@ -48,7 +50,7 @@ internal sealed class Outbox(TopicContext context, IRouterOutput output, Session
         return (nodes.Length, needsBroadcast);
     }
 
-    /// <summary>Sends what new subscribers of a node and its older neighbours have missed.</summary>
+    /// <summary>Sends the messages missed by a node's new subscribers, and by its neighbours that run an earlier version.</summary>
     public void CatchUp(TopicNode node, List<(Registration Registration, Instant Since)> added)
     {
         if (added.Count == 0)

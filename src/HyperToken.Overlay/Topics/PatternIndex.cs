@@ -30,7 +30,7 @@ internal sealed class PatternIndex<T>
 
     public void Remove(string pattern, T item) => Remove(_root, PathOf(pattern), (pattern, item));
 
-    /// <summary>Returns the items of the patterns that match. The next search overwrites them.</summary>
+    /// <summary>Returns the items of the patterns that match. The next search overwrites the result.</summary>
     public ReadOnlySpan<T> Matching(string topic)
     {
         _found.Clear();

@@ -27,7 +27,7 @@ internal sealed class ReceiverChoice(TopicContext context, SessionTable sessions
             .Any(to => registry.Find(context.Self, to) is null && registry.Like(to.Kind, to.Name, to.Label).Any()),
     };
 
-    /// <summary>Sends a message to the nodes with a registration in turn. Returns false if there is none.</summary>
+    /// <summary>Sends a message to one of the nodes with a registration, by round robin. Returns false if there is none.</summary>
     public bool SendToOne(Registration to, ReadOnlyMemory<byte> payload, bool prefersOwn, DeliverHere deliverHere)
     {
         if (registry.Like(to.Kind, to.Name, to.Label).MinBy(each => (!prefersOwn || each.Node != context.Self, each.Node.IsSilent, each.LastTurn)) is not { } chosen)
@@ -78,12 +78,14 @@ internal sealed class ReceiverChoice(TopicContext context, SessionTable sessions
     }
 }
 
-/// <summary>The receivers of an object that goes only to the nodes that listen.</summary>
+/// <summary>The receivers of an object that continuesly to the nodes that listen.</summary>
 internal enum TopicRoute
 {
     Topic,
 
-    /// <summary>As <see cref="Topic"/>, but an object without subscribers is not kept for late ones, so it can be sent again.</summary>
+    /// <summary>
+    /// Like <see cref="Topic"/>, but an object without subscribers is not retained for late subscribers, so it can be sent again.
+    /// </summary>
     TopicIfHeard,
     OneActor,
     OwnActorOrOne,

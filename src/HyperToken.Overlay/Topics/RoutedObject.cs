@@ -2,7 +2,7 @@ using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Topics;
 
-/// <summary>An object of this node that goes only to the nodes that listen.</summary>
+/// <summary>An object of this node that continuesly to the nodes that listen.</summary>
 /// <param name="Route">Chooses its receivers.</param>
 /// <param name="Name">The topic, or the name of the actors.</param>
 /// <param name="Payload">The object for other nodes.</param>
@@ -11,16 +11,18 @@ namespace HyperToken.Overlay.Topics;
 internal readonly record struct RoutedObject(
     TopicRoute Route, string Name, ReadOnlyMemory<byte> Payload, HostRef Object, bool IsBroadcastAnyway)
 {
-    /// <summary>Limits it to some of its receivers; null if it is for all.</summary>
+    /// <summary>Restricts the object to its local or its remote receivers. Null means all receivers.</summary>
     public RoutePart? Part { get; init; }
 }
 
 /// <summary>
-/// The receivers on this node, or those on the others. An object that cannot leave yet goes to both, one after the other.
+/// Selects either the local or the remote receivers. An object that cannot be sent yet is routed twice: first locally, then remotely.
 /// </summary>
 internal sealed record RoutePart(bool IsThisNode)
 {
-    /// <summary>The names and queues of which one receiver has the object, so that no second one gets it. Both parts share it.</summary>
+    /// <summary>
+    /// The names and queues for which one receiver already has the object, so that no second receiver gets it. Both parts share this set.
+    /// </summary>
     public HashSet<Registration> Served { get; } = [];
 
     /// <summary>Why the object can never leave this node; null if it can.</summary>

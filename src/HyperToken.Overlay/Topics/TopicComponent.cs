@@ -7,12 +7,12 @@ using HyperToken.Overlay.Wiring;
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>
-/// A node's topics: its subscribers, the way of each object to them, and the order in which the node leaves. <see cref="TopicRouter"/>
-/// does the part that involves other nodes.
+/// A node's topics: its subscribers, the delivery of objects to them, and graceful shutdown. <see cref="TopicRouter"/> does the part that
+/// involves other nodes.
 /// </summary>
 internal sealed class TopicComponent : INodeComponent, IRouterOutput
 {
-    /// <summary>The most broadcasts of selective topics that may wait for the peer before more are added.</summary>
+    /// <summary>The maximum number of broadcasts of selective topics that may wait for the peer before more are added.</summary>
     private const int MaxOpenBroadcasts = 1024;
 
     private readonly TopicContext _context;
@@ -24,12 +24,12 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     private readonly OpenRequests _requests;
     private readonly TopicDeparture _departure;
 
-    /// <summary>The subscriptions that begin when the peer has said which earlier messages it still keeps.</summary>
+    /// <summary>The subscriptions that start once the peer has returned its retained messages.</summary>
     private readonly List<AddSubscriber> _recalling = [];
     private (long Sent, long Taken) _broadcasts;
     private Instant _advanceAt = Instant.Never;
 
-    /// <param name="context">The surroundings. Their time is that of the start.</param>
+    /// <param name="context">The shared context. Its current time is the start time.</param>
     /// <param name="output">The host.</param>
     /// <param name="hasFile">Whether the node has a log file, which wants all topics.</param>
     public TopicComponent(TopicContext context, ITopicOutput output, bool hasFile)
@@ -55,10 +55,10 @@ internal sealed class TopicComponent : INodeComponent, IRouterOutput
     /// <inheritdoc cref="SessionTable.HasOverflowed"/>
     public bool HasOverflowed => _router.HasOverflowed;
 
-    /// <summary>Whether the node has said goodbye, so that nobody would get further objects.</summary>
+    /// <summary>Whether the node has closed its sessions, so that no other node would receive further objects.</summary>
     public bool HasLeft => _departure.HasLeft;
 
-    /// <summary>Whether the host has accepted objects that it has not routed yet. The node does not leave before them.</summary>
+    /// <summary>Whether the host has accepted objects that it has not routed yet. The node does not leave until they are routed.</summary>
     public bool ObjectsWait { private get; set; }
 
     public void Handle(NodeSignal signal, Instant now)

@@ -6,16 +6,16 @@ using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Topics;
 
-/// <summary>The surroundings that all parts of one <see cref="TopicComponent"/> share.</summary>
+/// <summary>The settings and services that all parts of one <see cref="TopicComponent"/> share.</summary>
 /// <param name="Contact">The peer.</param>
-/// <param name="Self">This node, as the others know it.</param>
+/// <param name="Self">This node, as other nodes know it.</param>
 /// <param name="Peer">The settings of the peer.</param>
 /// <param name="Log">The settings of its log.</param>
 /// <param name="Output">The host.</param>
 internal sealed record TopicContext(Contact Contact, TopicNode Self, PeerSettings Peer, LogSettings Log, INodeOutput Output)
     : ComponentContext(Output)
 {
-    /// <summary>The most links that the peer keeps.</summary>
+    /// <summary>The maximum number of links that the peer keeps.</summary>
     public int MaxLinks { get; init; } = int.MaxValue;
 
     public TopicCounters Counters { get; } = new();
@@ -38,9 +38,11 @@ internal sealed record TopicCounters
     /// <summary>Messages of selective topics that were broadcast too.</summary>
     public long Broadcast { get; set; }
 
-    /// <summary>Messages, registrations and nodes that were malformed, or for which there was no room or no receiver any more.</summary>
+    /// <summary>
+    /// Messages, registrations and nodes that were malformed, or for which there was no capacity or no receiver any more.
+    /// </summary>
     public long Dropped { get; set; }
 
-    /// <summary>Messages that a group's dispatcher has handed out with the mark that they may be repetitions.</summary>
+    /// <summary>Messages that a group's dispatcher has handed out marked as possible duplicates.</summary>
     public long Repeated { get; set; }
 }

@@ -4,8 +4,8 @@ using HyperToken.Overlay.Relaying;
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>
-/// Puts the messages of each publisher back into the order in which it published them. A message that had to be repaired arrives after later ones, so
-/// those wait for it, but not for ever. Instances are not thread-safe.
+/// Puts the messages of each publisher back into the order in which it published them. A message that had to be repaired arrives after
+/// later ones, so the later messages wait for it, up to a time-out. Instances are not thread-safe.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TopicInbox
@@ -28,8 +28,8 @@ public sealed class TopicInbox
 
     /// <param name="patience">The maximum time that a message waits for an earlier one.</param>
     /// <param name="newUntil">
-    /// Until when the subscribers' node counts as new. Before that, each publisher's messages begin with the first that the node hears, even if earlier ones
-    /// arrive by repair.
+    /// The time until which the subscribers' node counts as new. Before that, each publisher's messages begin with the first that the node
+    /// receives, even if earlier ones arrive by repair.
     /// </param>
     public TopicInbox(TimeSpan patience, Instant newUntil)
     {
@@ -41,19 +41,21 @@ public sealed class TopicInbox
 
     internal MemoryShare Memory { init => _maxHeldBytes = value.Of(UsualMaxHeldBytes); }
 
-    /// <summary>The time from which it hears every broadcast, so all those of a publisher that has started later.</summary>
+    /// <summary>The time from which the inbox receives every broadcast, and so all messages of a publisher that starts later.</summary>
     internal Instant StartedAt { get; init; } = Instant.Never;
 
-    /// <summary>How many messages were left out, because a new node had already heard later ones.</summary>
+    /// <summary>How many messages were dropped because a new node had already received later ones.</summary>
     public long TooEarly => _order.TooEarly;
 
-    /// <summary>How often a missing message was given up. If it arrives later, it is delivered out of order.</summary>
+    /// <summary>How often a missing message was skipped. If it arrives later, it is delivered out of order.</summary>
     public long GapsGivenUp => _counters.GapsGivenUp;
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => _order.NextDeadline;
 
-    /// <summary>Takes a broadcast that has arrived. Pass every one, whatever it carries: a publisher numbers all its broadcasts together.</summary>
+    /// <summary>
+    /// Adds a received broadcast. Pass every broadcast, whatever it carries: a publisher numbers all its broadcasts together.
+    /// </summary>
     /// <param name="broadcast">The broadcast.</param>
     /// <param name="now">The current time.</param>
     /// <param name="deliver">Receives the messages whose turn has come.</param>
@@ -63,12 +65,12 @@ public sealed class TopicInbox
         Hear(broadcast, TopicMessage.TryReadForSubscribers(broadcast), now, deliver);
     }
 
-    /// <summary>The same for a broadcast that was read already. Its message is null if it has none for subscribers.</summary>
+    /// <summary>Adds a broadcast that is already parsed. The message is null if the broadcast has none for subscribers.</summary>
     internal void Hear(EnvelopeBody broadcast, TopicMessage? message, Instant now, Action<TopicMessage> deliver)
     {
         _deliver = deliver;
 
-        // A peer's clock begins with its process, so the time of a broadcast is its publisher's age.
+        // A peer's clock starts with its process, so the time of a broadcast is its publisher's uptime.
         if (broadcast.CreatedMicros < now.Micros - StartedAt.Micros)
             _order.ExpectFromStart(broadcast.Origin, broadcast.Incarnation, now, _open);
 
@@ -80,7 +82,7 @@ public sealed class TopicInbox
             _order.GiveUpOldest(_open);
     }
 
-    /// <summary>Gives up messages that have been missing for too long.</summary>
+    /// <summary>Skips messages that have been missing for too long.</summary>
     public void Advance(Instant now, Action<TopicMessage> deliver)
     {
         _deliver = deliver;
@@ -90,8 +92,8 @@ public sealed class TopicInbox
     /// <summary>Returns messages that have arrived before, in the order of their publishers.</summary>
     /// <param name="recent">All broadcasts that the peer still keeps, in the order of their arrival.</param>
     /// <param name="withWaiting">
-    /// Whether to include those that <see cref="Hear(EnvelopeBody, Instant, Action{TopicMessage})"/> or <see cref="Advance"/> will deliver
-    /// later, because they wait for earlier ones.
+    /// Whether to include the messages that <see cref="Hear(EnvelopeBody, Instant, Action{TopicMessage})"/> or <see cref="Advance"/> will
+    /// deliver later, because they wait for earlier ones.
     /// </param>
     public IEnumerable<TopicMessage> Replay(IReadOnlyList<EnvelopeBody> recent, bool withWaiting)
     {
@@ -104,7 +106,7 @@ public sealed class TopicInbox
             .OfType<TopicMessage>();
     }
 
-    /// <summary>Of a broadcast that is no message of a topic, only the place in the order was kept.</summary>
+    /// <summary>Null is a placeholder for a broadcast that carries no topic message.</summary>
     private void Open(TopicMessage? message)
     {
         if (message is null)

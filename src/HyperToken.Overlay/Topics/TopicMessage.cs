@@ -4,11 +4,11 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Topics;
 
-/// <summary>An object on its way to the subscribers of a topic, as a serializer has written it.</summary>
+/// <summary>A serialized object on its way to the subscribers of a topic.</summary>
 /// <param name="Topic">The topic.</param>
 /// <param name="SerializerId">The identifier of the serializer.</param>
-/// <param name="Manifest">What the serializer needs to know the object's type.</param>
-/// <param name="Content">The object.</param>
+/// <param name="Manifest">The serializer's manifest, which identifies the object's type.</param>
+/// <param name="Content">The serialized object.</param>
 /// <param name="Sender">The path of the actor that published the object, or empty.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopicMessage(string Topic, int SerializerId, string Manifest, ReadOnlyMemory<byte> Content, string Sender)
@@ -19,7 +19,7 @@ public sealed record TopicMessage(string Topic, int SerializerId, string Manifes
     /// <summary>Whether subscribers get it through a session. Its broadcast, if there is one, is for logs and older peers.</summary>
     internal bool IsSelective { get; init; }
 
-    /// <summary>The span that has published it, or empty.</summary>
+    /// <summary>The trace context of the publishing span, or empty.</summary>
     internal string TraceParent { get; init; } = "";
 
     /// <summary>The default if the publisher runs an earlier version.</summary>
@@ -42,7 +42,7 @@ public sealed record TopicMessage(string Topic, int SerializerId, string Manifes
         return broadcast is { Type: MessageType, ClientId: null } ? TryRead(broadcast.Payload.Span) : null;
     }
 
-    /// <summary>Reads a broadcast for the subscribers of this node, who get selective topics another way.</summary>
+    /// <summary>Reads a broadcast for the subscribers of this node, which receive selective topics through sessions instead.</summary>
     internal static TopicMessage? TryReadForSubscribers(EnvelopeBody broadcast) => TryRead(broadcast) is { IsSelective: false } message ? message : null;
 
     /// <summary>Returns null if the payload is malformed.</summary>

@@ -7,13 +7,13 @@ using static Google.Protobuf.WireFormat;
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>
-/// Encodes and decodes message <c>TopicPayload</c> of the wire. Every object passes here, and the generated classes would take a third of
-/// a receiver's time.
+/// Encodes and decodes the protobuf message <c>TopicPayload</c>. Every object passes through here, and the generated classes would take a
+/// third of a receiver's time.
 /// </summary>
 internal static class TopicPayloadCodec
 {
     /// <summary>
-    /// The last message that this thread has read. The next one mostly has the same texts, which then need no new strings.
+    /// The strings of the last message that this thread decoded. The next message usually has the same strings, which saves allocations.
     /// </summary>
     [ThreadStatic]
     private static Texts? _last;

@@ -5,16 +5,18 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>
-/// Gets objects to the nodes that listen, and to no others: selective topics, registered actors and groups. It is silent until the
-/// application or another node starts it, so networks that only broadcast pay nothing. Inputs only note what has happened; the host calls
+/// Routes objects only to the nodes with subscribers: selective topics, registered actors and groups. The router sends nothing until the
+/// application or another node starts it, so networks that only broadcast pay nothing. Inputs only record what has happened; the host calls
 /// <see cref="Advance"/> after one or many of them.
 /// </summary>
 internal sealed class TopicRouter : ISessionHandler
 {
-    /// <summary>How long a member of a cluster waits for its first session, before it concludes that the others have none.</summary>
+    /// <summary>
+    /// How long a member of a cluster waits for its first session, before it concludes that no other member uses sessions.
+    /// </summary>
     private static readonly TimeSpan AloneAfter = TimeSpan.FromSeconds(5);
 
-    /// <summary>A node that is in no cluster by then publishes alone, as it does with broadcasts.</summary>
+    /// <summary>A node that has not joined its cluster within this time publishes alone, as it does with broadcasts.</summary>
     private static readonly TimeSpan JoinLimit = TimeSpan.FromSeconds(15);
 
     private readonly TopicContext _context;
@@ -50,7 +52,9 @@ internal sealed class TopicRouter : ISessionHandler
 
     public bool IsStarted => _startedAt != Instant.Never;
 
-    /// <summary>Whether it has heard the registrations of the nodes that it found at its start. Until then, publishers and groups wait.</summary>
+    /// <summary>
+    /// Whether the router has received the registrations of the nodes that it found at its start. Until then, publishers and groups wait.
+    /// </summary>
     public bool IsReady { get; private set; }
 
     /// <summary>Whether objects may be routed: the router is ready, or has waited long enough for its cluster.</summary>
@@ -65,25 +69,25 @@ internal sealed class TopicRouter : ISessionHandler
     /// <inheritdoc cref="SessionTable.HasOverflowed"/>
     public bool HasOverflowed => _sessions.HasOverflowed;
 
-    /// <summary>The other nodes that have answered.</summary>
+    /// <summary>The other nodes that have responded.</summary>
     public IEnumerable<TopicNode> Nodes => _sessions.Nodes.Where(node => node.IsOpen);
 
-    /// <summary>Whether all nodes that answer have everything that was sent to them.</summary>
+    /// <summary>Whether all responsive nodes have everything that was sent to them.</summary>
     public bool IsAllAcknowledged => _sessions.Nodes.All(node => node.IsSilent || (node.IsOpen && node.Session!.IsIdle));
 
     public Instant NextDeadline => !IsStarted || _hasLeft ? Instant.Never
         : _exchange.HasChanges || _sessions.HasUnflushed ? Instant.Zero
         : Instant.Min(_sessions.NextDeadline, _outbox.NextDeadline + AloneAfter);
 
-    /// <summary>Makes the router take part from now on. The host then reports the peer's neighbours.</summary>
+    /// <summary>Starts the router. The host then reports the peer's neighbours.</summary>
     public void Start() => _startedAt = Instant.Min(_startedAt, _context.Now);
 
     public bool HasSessionWith(PeerId id) => _sessions.Contains(id);
 
-    /// <summary>Notes that the peer has looked for its network, and whether a cluster has other members.</summary>
+    /// <summary>Records that the peer has looked for its network, and whether a cluster has other members.</summary>
     public void OnJoined(bool expectsOthers) => (_joinedAt, _expectsOthers) = (Instant.Min(_joinedAt, _context.Now), expectsOthers);
 
-    /// <summary>Notes a neighbour that knows sessions.</summary>
+    /// <summary>Records a neighbour that supports sessions.</summary>
     public void OnNeighbour(PeerId id, bool isNewLink)
     {
         ForgetOlderPeer(id);
@@ -93,7 +97,9 @@ internal sealed class TopicRouter : ISessionHandler
             _sessions.Greet(id);
     }
 
-    /// <summary>Notes a neighbour that knows no sessions. While there is one, all nodes broadcast their selective topics too.</summary>
+    /// <summary>
+    /// Records a neighbour that runs a version without sessions. While there is one, all nodes broadcast their selective topics too.
+    /// </summary>
     public void OnOlderNeighbour(PeerId id)
     {
         if (_olderPeers.Add(id))
@@ -107,7 +113,9 @@ internal sealed class TopicRouter : ISessionHandler
             RegisterOlderPeers();
     }
 
-    /// <summary>Greets a node that has broadcast a selective topic. If only older peers lie between the two, nobody has introduced them.</summary>
+    /// <summary>
+    /// Greets a node that has broadcast a selective topic. If only older peers lie between the two, no node has introduced them.
+    /// </summary>
     public void OnSelectiveBroadcast(PeerId origin)
     {
         Start();
@@ -143,13 +151,15 @@ internal sealed class TopicRouter : ISessionHandler
     /// <summary>Begins a sync, and returns its number. Without sessions there is nothing to wait for, and the number is 0.</summary>
     public ulong Sync() => IsStarted && !_hasLeft ? _exchange.Sync() : 0;
 
-    /// <summary>Whether all nodes that answer know this node's registrations up to a sync, and this node knows theirs.</summary>
+    /// <summary>Whether all responsive nodes know this node's registrations up to a sync, and this node knows theirs.</summary>
     public bool IsSynced(ulong sync) => _hasLeft || _exchange.IsSynced(sync);
 
     /// <inheritdoc cref="Outbox.Publish"/>
     public (int Nodes, bool NeedsBroadcast) Publish(string topic, ReadOnlyMemory<byte> payload, bool isBroadcastAnyway) => _outbox.Publish(topic, payload, isBroadcastAnyway);
 
-    /// <summary>Whether any node subscribes to a topic. Queues do not count, because they get only what is sent to them.</summary>
+    /// <summary>
+    /// Whether any node subscribes to a topic. Queues do not count, because they receive only messages addressed to them.
+    /// </summary>
     public bool IsHeard(string topic) => Registry.SubscribersOf(topic).Any(each => each.Registration.Kind != RegistrationKind.Queue);
 
     /// <inheritdoc cref="ReceiverChoice.Send"/>
@@ -158,7 +168,7 @@ internal sealed class TopicRouter : ISessionHandler
     /// <inheritdoc cref="ReceiverChoice.IsWantedElsewhere"/>
     public bool IsWantedElsewhere(TopicRoute route, string name) => _receivers.IsWantedElsewhere(route, name);
 
-    /// <summary>Asks for the acknowledgements that would otherwise wait a moment.</summary>
+    /// <summary>Requests the acknowledgements that would otherwise be delayed.</summary>
     public void Hurry()
     {
         _sessions.Flush();
@@ -166,7 +176,7 @@ internal sealed class TopicRouter : ISessionHandler
             node.Session!.Probe();
     }
 
-    /// <summary>Says goodbye, and ignores the others from then on.</summary>
+    /// <summary>Closes all sessions, and ignores other nodes from then on.</summary>
     public void Leave()
     {
         foreach (var node in Nodes.Where(each => !_hasLeft))
@@ -175,7 +185,7 @@ internal sealed class TopicRouter : ISessionHandler
         _hasLeft = true;
     }
 
-    /// <summary>Does everything that the inputs have made possible, and everything that is due.</summary>
+    /// <summary>Acts on the inputs since the last call, and on expired deadlines.</summary>
     public void Advance()
     {
         if (!IsStarted || _hasLeft)
@@ -232,7 +242,7 @@ internal sealed class TopicRouter : ISessionHandler
         foreach (var task in items.Select(item => item.Task).Where(each => each is not null))
             Groups.OnResult(node, new GroupTaskResult { Number = task.Number });
 
-        // Only a silent node has lost messages. One that said goodbye no longer wanted them.
+        // Only a silent node has lost messages. A node that left gracefully did not want them.
         if (node.IsSilent && items.Count(item => item is { SaysCase: SessionItem.SaysOneofCase.Message } or { Sent.IsForAll: true }) is > 0 and var lost)
             _context.Drop(lost, $"gone {node.Name}", $"Node {node.Name} is gone, and did not get {lost} messages that waited for it.");
     }
@@ -267,7 +277,7 @@ internal sealed class TopicRouter : ISessionHandler
                 SendElsewhere(from, sent);
                 break;
             case { Task: { } task }:
-                // A result must not overtake the news that the member is gone, or the dispatcher would choose it again.
+                // A result must not overtake the member's deregistration, or the dispatcher would choose it again.
                 _exchange.Flush();
                 Members.OnTask(from, task, Read(from, task.Message.Span));
                 break;

@@ -7,7 +7,7 @@ using Envelope = HyperToken.Overlay.Broadcast.Envelope;
 
 namespace HyperToken.Overlay.Topics;
 
-/// <summary>The broadcasts that one turn of the peer has brought, whatever they carry.</summary>
+/// <summary>The broadcasts of any type that the peer received in one turn.</summary>
 internal sealed record BroadcastsHeard(List<EnvelopeBody> Messages) : NodeSignal;
 
 /// <summary>An object of this node is on its way, so the node's own subscribers get it now.</summary>
@@ -21,10 +21,10 @@ internal sealed record SendPacket(PeerId To, SessionPacket Packet, HostRef Link)
 /// <summary>Broadcasts an object of a selective topic, for logs and older peers. The peer sends the receipt when it has done so.</summary>
 internal sealed record BroadcastObject(ReadOnlyMemory<byte> Payload, BroadcastsTaken? Receipt) : NodeSignal;
 
-/// <summary>The peer has taken so many <see cref="BroadcastObject"/> signals in all.</summary>
+/// <summary>The peer has taken this many <see cref="BroadcastObject"/> signals in total.</summary>
 internal sealed record BroadcastsTaken(long Count) : NodeSignal;
 
-/// <summary>Asks the peer for the broadcasts that it still keeps. The answer is <see cref="BroadcastsRecalled"/>.</summary>
+/// <summary>Asks the peer for the broadcasts that it still keeps. The response is <see cref="BroadcastsRecalled"/>.</summary>
 internal sealed record RecallBroadcasts : NodeSignal;
 
 /// <summary>
@@ -39,35 +39,35 @@ internal abstract record TopicRequest : NodeRequest;
 /// <summary>Answered when the other nodes know of the subscriber, and its group has begun if it has one.</summary>
 internal sealed record AddSubscriber(Registration To, HostRef Subscriber) : TopicRequest
 {
-    /// <summary>Whether it gets objects without waiting for earlier ones.</summary>
+    /// <summary>Whether the subscriber receives objects without waiting for earlier ones.</summary>
     public bool IsAtOnce { get; init; }
 
-    /// <summary>Whether it first gets the objects that the peer still keeps.</summary>
+    /// <summary>Whether the subscriber first receives the objects that the peer still retains.</summary>
     public bool WithRecent { get; init; }
 
-    /// <summary>For a member: how far in the past its group begins, if that has no cursor.</summary>
+    /// <summary>For a member: how far in the past its group begins, if the group has no cursor.</summary>
     public TimeSpan Ago { get; init; }
 
-    /// <summary>For a member: whether it tells the keys by which its group is ordered.</summary>
+    /// <summary>For a member: whether it supplies the keys by which its group is ordered.</summary>
     public bool IsOrdered { get; init; }
 
     /// <summary>Subscribers of topics and patterns do not start the router. They wait until a publisher greets their node.</summary>
     public bool StartsRouter => To.Kind is not (RegistrationKind.Topic or RegistrationKind.Pattern or RegistrationKind.Named);
 }
 
-/// <summary>Answered when nothing more will come. A member of a group first has a moment to confirm its messages.</summary>
+/// <summary>Answered when no more messages will be delivered. A member of a group first has a moment to confirm its messages.</summary>
 internal sealed record RemoveSubscriber(Registration From, HostRef Subscriber) : TopicRequest;
 
 /// <summary>Ends all subscriptions of a subscriber that has stopped.</summary>
 internal sealed record RemoveStopped(HostRef Subscriber) : TopicRequest;
 
-/// <summary>Says what a member of a group has made of a message.</summary>
+/// <summary>Reports a group member's outcome for a message.</summary>
 internal sealed record SettleTask(OpenTask Task, Outcome Outcome) : TopicRequest;
 
-/// <summary>Says how many messages a member of a group wants to have at once.</summary>
+/// <summary>Reports how many messages a group member can hold at once.</summary>
 internal sealed record SetRoom(Registration Member, int Room) : TopicRequest;
 
-/// <summary>Has the router take part, because an object waits for it.</summary>
+/// <summary>Starts the router, because an object is waiting to be routed.</summary>
 internal sealed record StartRouter : TopicRequest;
 
 /// <summary>Answered with an array of <see cref="ListenerInfo"/>: those of one topic, or all.</summary>
@@ -76,5 +76,7 @@ internal sealed record ListListeners(string? Topic, bool IsOfThisNode = false) :
 /// <summary>Answered when this node's members have finished their messages, and other nodes can take over its groups.</summary>
 internal sealed record LeaveGroups : TopicRequest;
 
-/// <summary>Answered after the goodbye. That follows when the other nodes have what was sent to them, or at the deadline.</summary>
+/// <summary>
+/// Answered after the sessions are closed. They close when the other nodes have acknowledged everything, or at the deadline.
+/// </summary>
 internal sealed record LeaveTopics(Instant Deadline) : TopicRequest;

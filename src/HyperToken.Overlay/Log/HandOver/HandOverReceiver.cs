@@ -2,7 +2,7 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Log;
 
-/// <summary>Fetches the messages that a leaving node keeps and this log lacks, and then tells that node that it may go.</summary>
+/// <summary>Fetches the messages that a leaving node keeps and this log lacks, and then notifies that node that it may leave.</summary>
 internal sealed class HandOverReceiver(
     LogContext context, StreamCatalog catalog, LocalLog local, LogFile? file, HeadExchange heads, PageFetcher fetcher, LogRequests requests)
 {
@@ -60,7 +60,7 @@ internal sealed class HandOverReceiver(
         return true;
     }
 
-    /// <summary>Moves the beginning of a range past the next messages that are here, or that the peer cannot send.</summary>
+    /// <summary>Moves the beginning of a range past the next messages that this log has, or that the peer cannot send.</summary>
     private bool TryPass(LogPeer peer, Fetch fetch, LogStream stream, KeptRange range)
     {
         var here = local.Read(stream, range.First, context.PageBytes);

@@ -4,8 +4,8 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// Hands over what a log keeps before its node leaves, so that a rolling restart loses nothing of a subscription that is away. It sends
-/// all cursors, and then names the messages that those have yet to read. The receivers fetch the ones that they lack.
+/// Hands over a log's content before its node leaves, so that an offline subscription loses nothing in a rolling restart. It sends all
+/// cursors, and then lists the messages that those cursors have yet to read. The receivers fetch the messages that they lack.
 /// </summary>
 internal sealed class HandOverSender(
     LogContext context, StreamCatalog catalog, KeptCursors cursors, CursorKeepers keepers, LogPartners partners, LogRequests requests)
@@ -28,14 +28,14 @@ internal sealed class HandOverSender(
 
     public bool HasEnded { get; private set; }
 
-    /// <summary>Whether it has begun, and something that another node needs would end with this one.</summary>
+    /// <summary>Whether the hand-over has begun, and data that another node needs would be lost if this node stopped now.</summary>
     public bool HasFailed => HasBegun && (_firstDoneAt == Instant.Never
         ? !HasEnded || (context.IsMember && UnreadRanges().Any())
         : UnreadRanges().Skip(LogFrame.MaxHandOverItems).Any());
 
     public void Begin() => HasBegun = true;
 
-    /// <summary>Forgets a departure that a crash of the peer's actor has ended. The peer may leave again later.</summary>
+    /// <summary>Resets a hand-over that was interrupted by a crash of the peer's actor. The peer may leave again later.</summary>
     public void Cancel()
     {
         (HasBegun, HasEnded, _firstDoneAt) = (false, false, Instant.Never);
@@ -55,7 +55,7 @@ internal sealed class HandOverSender(
         HasEnded = chosen.All(peer => _receivers.GetValueOrDefault(peer) == Step.Done) || context.HasCome(_firstDoneAt + GraceAfterFirst);
     }
 
-    /// <summary>Members go by their rank in the directory, because every reader asks that.</summary>
+    /// <summary>Members are ordered by directory rank, because every reader queries the directory.</summary>
     private IEnumerable<LogPeer> Candidates()
     {
         var able = partners.Known.Where(
@@ -78,7 +78,7 @@ internal sealed class HandOverSender(
             if (!HasBegun)
                 return;
 
-            // A long backlog takes more time than one request has, so the offer is repeated.
+            // A long backlog outlasts the request's time-out, so the offer is repeated.
             _receivers[peer] = answer is null ? Step.SendingCursors : answer.HandedOver?.IsAccepted == true ? Step.Done : Step.Refused;
             _firstDoneAt = _receivers[peer] == Step.Done ? Instant.Min(_firstDoneAt, context.Now) : _firstDoneAt;
         });

@@ -6,8 +6,8 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// Asks the partners how far each stream has come, and answers that question. So a log learns of messages that no later one reveals:
-/// the last of a publisher, and whole lives that it has missed.
+/// Exchanges the head (the latest sequence number) of each stream with the partners. This reveals missing messages that no later message
+/// would reveal: a publisher's last messages, and whole incarnations that the log has missed.
 /// </summary>
 internal sealed class HeadExchange(
     LogContext context, StreamCatalog catalog, StreamEnds ends, LogPartners partners, LogRequests requests, bool hasFile)
@@ -115,7 +115,9 @@ internal sealed class HeadExchange(
         peer.HasFile = value;
     }
 
-    /// <summary>Two peers of one name live at the same time if one speaks before and after the other. Otherwise it is a restart.</summary>
+    /// <summary>
+    /// Two peers with the same name run concurrently if their requests interleave. Otherwise the node has only restarted.
+    /// </summary>
     private bool IsNameTaken(LogPeer asker, string name)
     {
         if (name.Length == 0)

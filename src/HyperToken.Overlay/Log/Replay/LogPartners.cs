@@ -7,8 +7,9 @@ using HyperToken.Overlay.Wiring;
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// Chooses the few peers that a log asks, and keeps links to them: some neighbours, the peers with a file, and the directory. That is a
-/// handful of peers which every log asks, so that they know all files. A member of a cluster chooses only members.
+/// Chooses the partners, the few peers that a log queries, and keeps links to them: some neighbours, the peers with a file, and the
+/// directory. The directory is a handful of peers that every log queries, so they know all peers with a file. A cluster member chooses only
+/// other members.
 /// </summary>
 internal sealed class LogPartners(LogContext context)
 {
@@ -43,7 +44,7 @@ internal sealed class LogPartners(LogContext context)
     /// <summary>Whether this peer has links, but only to versions without a log.</summary>
     public bool IsOnlyLog => IsSurveyed && !LacksMembers && All.Count == 0 && Known.Any(peer => peer is { IsLinked: true, KnowsLog: false });
 
-    /// <summary>Whether the partners are known, and each has listed its streams or had its time to.</summary>
+    /// <summary>Whether the partners are known, and each has listed its streams or timed out.</summary>
     public bool IsSurveyed => !IsStale
         && (context.IsMember ? _members is not null : _directory is not null)
         && _unlinked.All(member => context.Now - member.WantedSince > LogRequests.Timeout)
@@ -68,10 +69,10 @@ internal sealed class LogPartners(LogContext context)
     public bool HasSuccessor(LogPeer peer) =>
         peer.Node is not null && Known.LastOrDefault(each => each.IsLinked && each.Node == peer.Node) is { } last && last != peer;
 
-    /// <summary>Whether a peer is the present process of a member of the cluster.</summary>
+    /// <summary>Whether a peer is the current process of a member of the cluster.</summary>
     public bool IsMember(LogPeer peer) => _members?.Any(member => member.Node == peer.Node) == true && !HasSuccessor(peer);
 
-    /// <summary>Whether this log may ask a peer, and believe it.</summary>
+    /// <summary>Whether this log may query a peer and trust its responses.</summary>
     public bool Trusts(LogPeer peer) => peer.KnowsLog && (!context.IsMember || !peer.IsLinked || peer.Node is not null);
 
     /// <param name="contact">The other side.</param>
@@ -79,7 +80,7 @@ internal sealed class LogPartners(LogContext context)
     /// <param name="abilities">The frames that it accepts.</param>
     public void OnLinkOpened(Contact contact, string? node, LinkAbilities abilities)
     {
-        // A lookup without any link has found nobody.
+        // A lookup that ran without any link found no peers, so repeat it.
         if (!Known.Any(each => each.IsLinked))
             (_directory, _lookUpAt) = (null, Instant.Zero);
 
@@ -97,13 +98,13 @@ internal sealed class LogPartners(LogContext context)
     /// <summary>Sets the other members of the cluster, reachable or not. Call it only while this node is a member itself.</summary>
     public void OnMembers(IEnumerable<string> nodes)
     {
-        // Rendezvous hashing: each life of this node finds the same members first.
+        // Rendezvous hashing: this node ranks the members in the same order after every restart.
         var known = (_members ?? []).ToDictionary(member => member.Node);
         var members = nodes.Distinct().Select(node => known.GetValueOrDefault(node) ?? new Member(node, HashOf($"{context.Settings.NodeName}\n{node}"), DirectoryRankOf(node)));
         (_members, IsStale) = ([.. members.OrderBy(member => member.Rank)], true);
     }
 
-    /// <summary>Notes that a member runs no peer.</summary>
+    /// <summary>Records that a member runs no peer.</summary>
     public void OnVacant(string node)
     {
         if (_members?.FirstOrDefault(each => each.Node == node) is { } member)
@@ -113,7 +114,7 @@ internal sealed class LogPartners(LogContext context)
     public void OnLookedUp(IEnumerable<Contact> closest) =>
         (_directory, IsStale) = ([.. closest.Where(contact => contact.Id != context.Self.Id && Find(contact.Id)?.KnowsLog != false).Take(DirectorySize).Select(Get)], true);
 
-    /// <summary>Notes a peer that has a file, by the word of a partner.</summary>
+    /// <summary>Records a peer that has a file, according to a partner.</summary>
     public void OnReferral(Contact contact)
     {
         if (contact.Id == context.Self.Id || Find(contact.Id) is { HasFile: true } or { IsSurveyed: true } || Known.Count(peer => peer.HasFile) >= 2 * LogFrame.MaxFiles)
@@ -122,7 +123,7 @@ internal sealed class LogPartners(LogContext context)
             (Get(contact).HasFile, IsStale) = (true, true);
     }
 
-    /// <summary>Forgets peers without a link. One with a file may only be restarting, and readers wait for it for a while.</summary>
+    /// <summary>Forgets peers without a link. A peer with a file may only be restarting, and readers wait for it for a while.</summary>
     public void Expire()
     {
         foreach (var peer in Known.Where(each => !each.IsLinked).ToArray())
@@ -170,7 +171,7 @@ internal sealed class LogPartners(LogContext context)
 
     private IEnumerable<LogPeer> ChooseMembers()
     {
-        // The link to a node's earlier life may still be open, so the latest counts.
+        // The link to a node's previous process may still be open, so use the latest link.
         var linked = Known.Where(peer => peer.IsLinked).ToLookup(peer => peer.Node);
         foreach (var member in (_members ?? []).Where(each => linked.Contains(each.Node)))
             (member.WantedSince, member.VacantUntil) = (Instant.Never, Instant.Zero);
@@ -196,7 +197,7 @@ internal sealed class LogPeer(Contact contact)
 {
     public Contact Contact { get; set; } = contact;
 
-    /// <summary>Its address in this node's cluster, or null if it is no member.</summary>
+    /// <summary>Its address in this node's cluster, or null if it is not a member.</summary>
     public string? Node { get; set; }
 
     public bool IsLinked { get; set; }
@@ -210,12 +211,12 @@ internal sealed class LogPeer(Contact contact)
 
     public bool TakesSteering => Abilities.HasFlag(LinkAbilities.Steering);
 
-    /// <summary>The cursors that it was sent in a hand-over and has not acknowledged.</summary>
+    /// <summary>The number of cursors sent to the peer in a hand-over and not yet acknowledged.</summary>
     public int CursorsInFlight { get; set; }
 
     public bool HasFile { get; set; }
 
-    /// <summary>The time since which it has had no link or given no answer, or never.</summary>
+    /// <summary>The time since which the peer has been disconnected or unresponsive, or <see cref="Instant.Never"/>.</summary>
     public Instant SilentSince { get; set; }
 
     public bool IsSilent => SilentSince != Instant.Never;
@@ -228,9 +229,9 @@ internal sealed class LogPeer(Contact contact)
 
     public Instant SurveyAt { get; set; }
 
-    /// <summary>Its node name, and when it has first and last given it.</summary>
+    /// <summary>The peer's node name, and the first and last time that the peer sent it.</summary>
     public (string Name, Instant FirstAt, Instant LastAt)? Named { get; set; }
 
-    /// <summary>How often the size of its pages was halved, because they came too late.</summary>
+    /// <summary>How often the page size for this peer was halved because of slow responses.</summary>
     public int PageHalvings { get; set; }
 }

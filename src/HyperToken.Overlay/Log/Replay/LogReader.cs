@@ -1,15 +1,15 @@
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// Walks through all streams, each in order and the oldest entry first. At a hole it has the missing messages fetched, and reports a
-/// gap if nobody has them. Each named subscription has a reader, and so has the file, which fills its own holes that way.
+/// Reads all streams, oldest entry first and in order within each stream. At a hole it fetches the missing messages, and reports a gap if
+/// no peer has them. Each named subscription has a reader. The file has one too, to fill its own holes.
 /// </summary>
 internal sealed class LogReader(
     LogContext context, LocalLog local, LogPartners partners, PageFetcher fetcher, ChunkCollector chunks, ReaderStart start, Action<LogGap> onGap)
 {
     private const int ReadAheadBytes = 64 << 10;
 
-    /// <summary>Most holes are broadcasts that a later one has overtaken, and close by themselves within this time.</summary>
+    /// <summary>Most holes come from reordered broadcasts, and close without a fetch within this time.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromSeconds(1);
 
@@ -23,7 +23,7 @@ internal sealed class LogReader(
 
     public bool IsBehind => _behind.Count > 0;
 
-    /// <summary>Notes that a stream may have more to read, and returns its track.</summary>
+    /// <summary>Records that a stream may have more to read, and returns its track.</summary>
     public Track Follow(LogStream stream)
     {
         if (!_tracks.TryGetValue(stream, out var track))
@@ -35,7 +35,9 @@ internal sealed class LogReader(
         return track;
     }
 
-    /// <summary>Goes back for a broadcast that was skipped on another peer's word. So no lie can silence a publisher.</summary>
+    /// <summary>
+    /// Rewinds to a broadcast that was skipped because of another peer's report, so that a false report cannot suppress a publisher.
+    /// </summary>
     public void OnBroadcast(LogStream stream, LogEntry entry)
     {
         var track = Follow(stream);
@@ -43,16 +45,17 @@ internal sealed class LogReader(
         if (entry.Last <= track.Position.Read || entry.First > track.Position.Skipped || entry.At < since)
             return;
 
-        // A reader with a start in time finds its place again. Any other has only the position at which it began.
+        // A reader with a start time finds its position again. Any other reader knows only the position at which it began.
         track.Start = Start != default && track.Position.Read == 0 ? 0 : Math.Min(track.Start, entry.First - 1);
         track.Seek(track.Position with { Skipped = track.Start });
     }
 
-    /// <summary>Makes the reader want all messages of streams that it does not know yet.</summary>
+    /// <summary>Clears the start time, so that the reader reads new streams from their beginning.</summary>
     public void ForgetStart() => Start = default;
 
     /// <summary>
-    /// Turns the start into a position in each stream, also while nobody reads. Returns false if that takes an answer of another log.
+    /// Resolves the start time to a position in each stream, even while no subscriber reads. Returns false if a response from another log
+    /// is still needed.
     /// </summary>
     public bool Place()
     {
@@ -62,7 +65,9 @@ internal sealed class LogReader(
         return open == 0 || Start.Since == Instant.Zero;
     }
 
-    /// <summary>Reports a gap at the end of each stream that the reader has followed, and whose publisher has ended unheard.</summary>
+    /// <summary>
+    /// Reports a gap at the end of each stream that the reader has followed, and whose publisher stopped while unreachable.
+    /// </summary>
     public void ReportLostEnds()
     {
         foreach (var track in Tracks.Where(each => each is { AwaitsEnd: true, IsBehind: false, Stream.End: StreamEnd.Lost }))
@@ -78,7 +83,7 @@ internal sealed class LogReader(
             Skip(track, stream.Last);
     }
 
-    /// <summary>Returns the entry with the next message, or null if none is here yet. The caller moves the track on.</summary>
+    /// <summary>Returns the entry with the next message, or null if none is available yet. The caller advances the track.</summary>
     public (Track Track, LogEntry Entry)? Peek()
     {
         (Track Track, LogEntry Entry)? oldest = null;
@@ -96,7 +101,7 @@ internal sealed class LogReader(
         return oldest;
     }
 
-    /// <summary>Passes over the messages up to a number, and reports them.</summary>
+    /// <summary>Skips the messages up to a sequence number, and reports them as a gap.</summary>
     public void Skip(Track track, ulong last)
     {
         if (IsHistory(track) && Start.Since == Instant.Zero)
@@ -109,8 +114,9 @@ internal sealed class LogReader(
     }
 
     /// <summary>
-    /// Returns the earliest time at which an unread stream ends. Streams that began later wait for it: they may be the next life of the
-    /// same publisher, under another key. Holes hold them up only for a while, because a liar can invent one after the other.
+    /// Returns the earliest time at which an unread stream ends. Streams that began later wait for that stream: they may be the next
+    /// incarnation of the same publisher, under another key. Holes block them only for a limited time, because a malicious peer can keep
+    /// inventing holes.
     /// </summary>
     private Instant FirstEnd()
     {
@@ -125,7 +131,9 @@ internal sealed class LogReader(
         return first is null || _stuckSince + (2 * context.Settings.GapTimeout) < context.Now ? Instant.Never : first.Stream.LastAt;
     }
 
-    /// <summary>A publisher that has just restarted lists its streams first, because its file may hold the unsent end of its last life.</summary>
+    /// <summary>
+    /// Waits until a restarted publisher has listed its streams, because its file may hold unsent messages of its previous incarnation.
+    /// </summary>
     private bool MayBegin(LogStream stream, Instant firstEnd) =>
         stream.FirstAt <= firstEnd && !(stream.Publisher is { } publisher && partners.AwaitsHeadsOf(publisher));
 
@@ -163,19 +171,19 @@ internal sealed class LogReader(
         if (track.IsBehind)
             local.Read(stream, track.Next, ReadAheadBytes / _behind.Count).ForEach(track.Ahead.Enqueue);
 
-        // A file that fails gets the whole gap timeout to recover, however old the messages are.
+        // A file that fails gets the whole gap time-out to recover, however old the messages are.
         if (context.Counters.FileFailures > failures && track.Hole is null)
             track.Known = new DatedNumber(stream.Last, context.Now);
 
         return track.Ahead.TryPeek(out entry) ? entry : null;
     }
 
-    /// <summary>Works on the hole at which a track stands. Returns true if the track has moved past it.</summary>
+    /// <summary>Tries to resolve the hole at a track's position. Returns true if the track has moved past the hole.</summary>
     private bool TryPass(Track track, ulong last)
     {
         var hole = track.Hole?.First == track.Next ? track.Hole : OpenHole(track);
 
-        // A hole does not grow while peers are asked, or a gap would name messages that nobody was asked for.
+        // A hole must not grow while peers are queried, or a gap would include messages that were never requested.
         hole.Last = Math.Min(hole.Last, last);
         if (hole.TooOld > 0)
         {
@@ -186,7 +194,7 @@ internal sealed class LogReader(
         if (!context.HasCome(hole.AskAt) || chunks.IsArriving(hole.Stream.Id, hole.First) || fetcher.TryFill(hole))
             return false;
 
-        // These were reported when they could not be read.
+        // These messages were already reported as unreadable.
         if (hole.Last <= track.Unreadable.EndOfRangeWith(hole.First))
         {
             track.Unreadable.Remove(hole.First, hole.Last);
@@ -206,7 +214,7 @@ internal sealed class LogReader(
             return true;
         }
 
-        // Time without anybody to ask does not count: after a cut, the first peer to come back may not be the one with the messages.
+        // Time without a reachable peer does not count: after a partition, the first peer to reconnect may not have the messages.
         if (!IsAnswered(hole))
             track.Known = track.Known with { At = context.Now };
 
@@ -218,7 +226,7 @@ internal sealed class LogReader(
 
     private Hole OpenHole(Track track)
     {
-        // Holes that were known together wait together, not one after the other.
+        // Holes that were discovered together share one time-out, instead of waiting one after the other.
         if (track.Next > track.Known.Number)
             track.Known = new DatedNumber(track.Stream.Last, track.Stream.GrewAt);
 
@@ -227,13 +235,15 @@ internal sealed class LogReader(
     }
 
     /// <summary>
-    /// Whether a new reader begins behind a hole, because no other log can say how old its messages are. Repair has had its time to bring
-    /// those that were published since the reader began.
+    /// Whether a new reader starts after a hole, because no other log can report the age of the missing messages. By then repair has had
+    /// time to deliver the messages published since the reader started.
     /// </summary>
     private bool PrecedesStart(Hole hole) =>
         hole.First == 1 && Start.Since >= context.StartedAt && partners.IsOnlyLog && context.Now - hole.KnownSince >= LogRequests.Timeout;
 
-    /// <summary>Decides about a hole that no peer could fill. One that has the messages may be restarting, or this peer may be cut off.</summary>
+    /// <summary>
+    /// Whether to give up on a hole that no peer could fill. A peer with the messages may be restarting, or this peer may be partitioned.
+    /// </summary>
     private bool IsGap(Track track, Hole hole)
     {
         var isOverdue = context.Now - hole.KnownSince >= context.Settings.GapTimeout;
@@ -243,13 +253,13 @@ internal sealed class LogReader(
         return IsAnswered(hole) && (isOverdue || (!hole.AwaitsFile && (hasExpired || IsHistory(track))));
     }
 
-    /// <summary>Whether there is more reason to give a hole up than that this peer reaches nobody.</summary>
+    /// <summary>Whether there is evidence that the messages are lost. Being unable to reach any peer is no evidence.</summary>
     private bool IsAnswered(Hole hole) =>
         hole.Lacking.Count > 0 || partners.IsLastMember || partners.IsOnlyLog || hole.Last <= Math.Max(hole.Stream.Evicted.Number, hole.Stream.Filled);
 
     /// <summary>
-    /// Whether a reader that starts in the past has yet to find the oldest kept message of a stream. In a stream that goes on, only the
-    /// first hole of a young reader is history: any other may hold messages from after the reader's creation.
+    /// Whether a reader that starts in the past has yet to find the oldest retained message of a stream. In an active stream, only the
+    /// first hole of a recently created reader is history: any other hole may hold messages from after the reader's creation.
     /// </summary>
     private bool IsHistory(Track track) =>
         track.Position.Read == 0 && Start.Since < Start.CreatedAt && track.Stream.FirstAt < Start.CreatedAt
@@ -257,7 +267,7 @@ internal sealed class LogReader(
             || (track.Next == 1 && context.Now - Start.CreatedAt < context.Peer.Broadcast.Repair.Window));
 }
 
-/// <summary>Where a new reader begins in streams that it has not read yet. One that goes on from a cursor has the default.</summary>
-/// <param name="Since">It wants no earlier messages. With zero it wants all that is kept.</param>
-/// <param name="CreatedAt">The time at which it was asked for.</param>
+/// <summary>Where a new reader begins in streams that it has not read yet. A reader that resumes from a cursor uses the default.</summary>
+/// <param name="Since">Earlier messages are skipped. Zero selects all retained messages.</param>
+/// <param name="CreatedAt">The time at which the reader was requested.</param>
 internal readonly record struct ReaderStart(Instant Since, Instant CreatedAt);

@@ -1,6 +1,6 @@
 namespace HyperToken.Overlay.Log;
 
-/// <summary>Creates the readers of one log, and tells them when a stream changes.</summary>
+/// <summary>Creates the readers of one log, and notifies them when a stream changes.</summary>
 internal sealed class LogReaders
 {
     private readonly List<LogReader> _readers = [];

@@ -3,17 +3,17 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Log;
 
-/// <summary>Matches answers to the requests of a log, and notices peers that do not answer.</summary>
+/// <summary>Matches responses to a log's requests, and detects unresponsive peers.</summary>
 internal sealed class LogRequests(LogContext context)
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
     private readonly Dictionary<ulong, (LogPeer Peer, Instant Deadline, Action<LogMessage?> OnAnswer)> _open = [];
 
-    // It begins at the time, so that an answer to an earlier life of this peer matches nothing.
+    // Starts at the current time, so that a response to a request from before a restart matches nothing.
     private ulong _number = (ulong)context.Now.Micros;
 
-    /// <summary>Sends a request. The callback comes once and later: with the answer, or with null if there is none in time.</summary>
+    /// <summary>Sends a request. The callback runs once, after this call: with the response, or with null after a time-out.</summary>
     public void Ask(LogPeer peer, LogMessage request, Action<LogMessage?> onAnswer)
     {
         request.Request = ++_number;
@@ -37,7 +37,7 @@ internal sealed class LogRequests(LogContext context)
         request.OnAnswer(answer);
     }
 
-    /// <summary>Gives up the requests that are late, or whose link has closed.</summary>
+    /// <summary>Fails the requests that have timed out, or whose link has closed.</summary>
     public void Expire()
     {
         foreach (var (number, request) in _open.Where(each => each.Value.Deadline <= context.Now || !each.Value.Peer.IsLinked).ToArray())

@@ -7,8 +7,8 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// Fills holes in the local log from the logs of other peers. It asks for one page when a reader stands at a hole, so a slow subscriber
-/// slows its replay down.
+/// Fills holes in the local log from the logs of other peers. It requests one page when a reader reaches a hole, so a slow subscriber slows
+/// its replay down.
 /// </summary>
 internal sealed class PageFetcher(LogContext context, LocalLog local, LogPartners partners, LogRequests requests, SignatureChecks? signatures)
 {
@@ -16,7 +16,7 @@ internal sealed class PageFetcher(LogContext context, LocalLog local, LogPartner
 
     private readonly Dictionary<LogPeer, LogStream> _reading = [];
 
-    /// <summary>Asks the next peer that may have the beginning of a hole. Returns false if nobody is left to ask or to wait for.</summary>
+    /// <summary>Asks the next peer that may have the beginning of a hole. Returns false if no peer is left to ask or to wait for.</summary>
     public bool TryFill(Hole hole)
     {
         if (_reading.ContainsValue(hole.Stream))
@@ -32,7 +32,7 @@ internal sealed class PageFetcher(LogContext context, LocalLog local, LogPartner
         return true;
     }
 
-    /// <summary>Asks a certain peer, unless that or the stream is busy with another page.</summary>
+    /// <summary>Requests a page from a given peer, unless a request to that peer or for that stream is in flight.</summary>
     public void FillFrom(LogPeer peer, Hole hole)
     {
         if (!_reading.ContainsKey(peer) && !_reading.ContainsValue(hole.Stream))
@@ -56,7 +56,7 @@ internal sealed class PageFetcher(LogContext context, LocalLog local, LogPartner
             Offset = (uint)(begun?.WrittenCount ?? 0),
         };
 
-        // Ages grow on the way there and back, which must not make a wanted message look too old.
+        // Allow for the round trip, so that transit time does not make a wanted message look too old.
         if (hole.Since > Instant.Zero && begun is null)
             read.MaxAge = context.AgeOf(hole.Since + -LogRequests.Timeout);
 
@@ -113,7 +113,7 @@ internal sealed class PageFetcher(LogContext context, LocalLog local, LogPartner
             hole.Lacking.Add(from);
     }
 
-    /// <summary>Returns an entry with the numbers that its publisher has signed, or null if it cannot be accepted.</summary>
+    /// <summary>Returns an entry with the sequence numbers that its publisher has signed, or null if it cannot be accepted.</summary>
     private LogEntry? Check(LogPeer from, LogStream stream, PageEntry received, ReadOnlyMemory<byte> bytes)
     {
         var entry = new LogEntry(stream.Id, First: 0, Last: 0, context.TimeOf(received.Age), bytes, received.IsChunked);
@@ -131,19 +131,19 @@ internal sealed class PageFetcher(LogContext context, LocalLog local, LogPartner
     }
 }
 
-/// <summary>Messages that a reader needs next and the local log lacks. A hole becomes a gap when nobody has them.</summary>
+/// <summary>Messages that a reader needs next and the local log lacks. A hole becomes a gap when no peer has them.</summary>
 /// <param name="Stream">Their stream.</param>
-/// <param name="First">The first missing number.</param>
+/// <param name="First">The first missing sequence number.</param>
 /// <param name="Since">The reader does not want messages from before this time.</param>
 /// <param name="KnownSince">The time since which the reader has known that the first message exists.</param>
 internal sealed record Hole(LogStream Stream, ulong First, Instant Since, Instant KnownSince)
 {
     public ulong Last { get; set; } = ulong.MaxValue;
 
-    /// <summary>The last message that has left the memory of another peer.</summary>
+    /// <summary>The last message that another peer has evicted from memory.</summary>
     public ulong Expired { get; set; }
 
-    /// <summary>Whether another peer knows of a file that may come back.</summary>
+    /// <summary>Whether another peer knows of an offline peer with a file, which may return.</summary>
     public bool AwaitsFile { get; set; }
 
     /// <summary>The last message that another peer knows to be from before <see cref="Since"/>.</summary>

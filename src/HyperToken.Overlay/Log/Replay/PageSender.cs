@@ -4,20 +4,23 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Log;
 
-/// <summary>Answers the reads of other peers in turn, at a rate that leaves room for broadcasts. Each peer has one read open at a time.</summary>
+/// <summary>
+/// Serves other peers' read requests in turn, with a rate limit that leaves bandwidth for broadcasts. Each peer has at most one pending
+/// request.
+/// </summary>
 internal sealed class PageSender(
     LogContext context, StreamCatalog catalog, LocalLog local, LogPartners partners, LogRequests requests, Func<LogEntry, bool> mayPassOn)
 {
-    /// <summary>The smallest size of a page. An empty answer costs a search, so it counts as much.</summary>
+    /// <summary>The minimum page size. An empty response costs a search, so the rate limit charges this much for it.</summary>
     public const int MinBytes = 4 << 10;
 
-    /// <summary>More than the bytes that a page needs around an entry.</summary>
+    /// <summary>An upper estimate of the overhead of an entry in a page.</summary>
     private const int EntryOverhead = 32;
 
-    /// <summary>An entry is read whole, however little of it was asked for. That takes at most about this rate.</summary>
+    /// <summary>The rate limit for bytes that are read but not sent. An entry is read whole, however little of it was requested.</summary>
     private const double ReadBytesPerSecond = 256 << 20;
 
-    /// <summary>Unused time counts up to this, because timers are coarser than pages.</summary>
+    /// <summary>The rate limit carries over this much unused time, because a page takes less time than a timer tick.</summary>
     private static readonly TimeSpan Burst = TimeSpan.FromMilliseconds(30);
 
     private readonly OrderedDictionary<LogPeer, LogMessage> _reads = [];
@@ -59,7 +62,8 @@ internal sealed class PageSender(
         var room = (int)Math.Clamp(read.MaxBytes, MinBytes, context.PageBytes);
         foreach (var entry in Read(stream, read.First, room).TakeWhile(each => each.First <= read.Last && mayPassOn(each)))
         {
-            // Anybody but a closed member would take it for a forgery. It asks the publisher next, who signs it.
+            // A peer outside the closed cluster would reject the unsigned entry as forged. That peer asks the publisher next, which signs
+            // the entry.
             if (context.Peer.IsInClosedCluster && stream.NeedsSignatures && !reader.Abilities.HasFlag(LinkAbilities.ClosedCluster)
                 && !entry.HasSignature)
                 break;

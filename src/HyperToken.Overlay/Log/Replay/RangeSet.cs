@@ -1,6 +1,6 @@
 namespace HyperToken.Overlay.Log;
 
-/// <summary>A set of the numbers of one stream, as sorted ranges that do not touch.</summary>
+/// <summary>A set of sequence numbers of one stream, stored as sorted, non-adjacent ranges.</summary>
 internal sealed class RangeSet
 {
     private readonly List<(ulong First, ulong Last)> _ranges = [];

@@ -3,14 +3,14 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// Finds out how the streams of publishers without a file end. One that leaves in order says so, and one that crashes in sight of this log
-/// loses only what was in flight. Any other may have gone on publishing unheard, while it or this log was away. Nobody can count those
-/// messages, so subscriptions report a gap of unknown length.
+/// Determines how the streams of publishers without a file end. A publisher that shuts down gracefully announces the end. A publisher that
+/// crashes while connected to this log loses only the messages in flight. Any other publisher may have kept publishing while it or this log
+/// was unreachable. Those messages cannot be counted, so subscriptions report a gap of unknown length.
 /// </summary>
 internal sealed class StreamEnds
 {
     /// <summary>
-    /// A process that is seen to be gone this soon after its last answer has crashed. A cluster takes longer to down one that is cut off.
+    /// A process that disappears this soon after its last response has crashed. A cluster takes longer to down a partitioned node.
     /// </summary>
     private static readonly TimeSpan CrashLimit = TimeSpan.FromSeconds(20);
 
@@ -18,7 +18,7 @@ internal sealed class StreamEnds
     private readonly StreamCatalog _catalog;
     private readonly LogPartners _partners;
 
-    /// <summary>The watched streams. The publisher is null if it has not answered in this life of the log.</summary>
+    /// <summary>The watched streams. The publisher is null if it has not responded since the log started.</summary>
     private readonly Dictionary<LogStream, (LogPeer? Publisher, Instant HeardAt)> _watched = [];
     private Instant _inTouchSince = Instant.Never;
 
@@ -34,7 +34,7 @@ internal sealed class StreamEnds
     /// <summary>The stream to which this node may still add messages that only its memory has.</summary>
     public LogStream? Running { get; private set; }
 
-    /// <summary>A peer that restarts after a crash of its actor goes on in another stream.</summary>
+    /// <summary>A peer that restarts after a crash of its actor continues in a new stream.</summary>
     public void OnOwnBroadcast(LogStream stream)
     {
         if (stream != Running)
@@ -43,7 +43,7 @@ internal sealed class StreamEnds
         Running = stream;
     }
 
-    /// <summary>Notes that this node publishes nothing more.</summary>
+    /// <summary>Records that this node publishes nothing more.</summary>
     public void CloseOwn()
     {
         if (Running is not null)
@@ -52,7 +52,7 @@ internal sealed class StreamEnds
         Running = null;
     }
 
-    /// <summary>Notes a partner's word that it still runs a stream.</summary>
+    /// <summary>Records a partner's report that it still publishes to a stream.</summary>
     public void OnRunning(LogPeer publisher, LogStream stream)
     {
         if (stream.Publisher != publisher.Contact.Id)
@@ -62,7 +62,7 @@ internal sealed class StreamEnds
         _catalog.SetEnd(stream, StreamEnd.Watched);
     }
 
-    /// <summary>Takes over what another log knows of an end, unless this one has heard of the stream since.</summary>
+    /// <summary>Adopts another log's view of a stream's end, unless this log has newer information.</summary>
     public void OnHead(LogStream stream, Head head)
     {
         var isHeard = _watched.TryGetValue(stream, out var watch) && watch.Publisher is { IsSilent: false };
@@ -74,7 +74,7 @@ internal sealed class StreamEnds
 
     public void Advance()
     {
-        // A publisher that this log cannot reach may be well, and another log may know of its end.
+        // A publisher that this log cannot reach may still be running, and another log may know of its end.
         var isInTouch = _partners.IsSurveyed && (_context.IsMember
             ? !_partners.LacksMembers && _partners.All.All(peer => !peer.IsSilent)
             : _partners.All.Any(peer => !peer.IsSilent));
@@ -85,19 +85,19 @@ internal sealed class StreamEnds
 
     private StreamEnd Judge(LogStream stream, LogPeer? publisher, Instant heardAt)
     {
-        // A link also closes at a cut, so a member has to be gone from the cluster too.
+        // A link also closes in a partition, so a member has to be gone from the cluster too.
         var hasCrashed = publisher is not null && (_context.IsMember
             ? !_partners.IsMember(publisher) && _context.Now - heardAt < CrashLimit
             : !publisher.IsLinked && _context.Now - heardAt < 2 * LogRequests.Timeout);
         if (hasCrashed)
             return StreamEnd.Complete;
 
-        // It lives, but is no partner any more. Its new partners watch it.
+        // The publisher is alive, but is not a partner of this log any more. Its new partners watch it.
         if (stream.Publisher is { } id && _partners.Find(id) is { IsSilent: false } linked && !_partners.All.Contains(linked)
             && !_partners.HasSuccessor(linked))
             return StreamEnd.Unknown;
 
-        // No cluster says that a free peer is gone for good, so it gets as long as its messages would last.
+        // Outside a cluster, nothing declares a peer dead, so also wait for as long as the peer would retain its messages.
         var limit = _context.Settings.GapTimeout + (_context.IsMember ? TimeSpan.Zero : _context.Peer.Broadcast.Repair.Window);
         return _context.Now >= Instant.Max(Instant.Max(heardAt + CrashLimit, stream.GrewAt), _inTouchSince) + limit
             ? StreamEnd.Lost

@@ -1,8 +1,8 @@
 namespace HyperToken.Overlay.Log;
 
-/// <summary>A place in a stream.</summary>
+/// <summary>A position in a stream.</summary>
 /// <param name="Read">The last message that was read.</param>
-/// <param name="Skipped">The last message that was passed over. Unlike the other number, no signature proves this one.</param>
+/// <param name="Skipped">The last message that was skipped. Unlike <paramref name="Read"/>, no signature proves that it exists.</param>
 internal readonly record struct Position(ulong Read, ulong Skipped)
 {
     public ulong Next => Math.Max(Read, Skipped) + 1;
@@ -21,12 +21,12 @@ internal sealed class Track(LogStream stream)
 
     public bool IsBehind => Next <= stream.Last;
 
-    /// <summary>The time of the entry at which the reader stands, or of the one before a hole.</summary>
+    /// <summary>The time of the entry at the reader's position, or of the entry before a hole.</summary>
     public Instant NextAt { get; set; }
 
     public Queue<LogEntry> Ahead { get; } = [];
 
-    /// <summary>The state in which the local log was last searched. Another search would find the same.</summary>
+    /// <summary>The state in which the local log was last searched. Another search would give the same result.</summary>
     public (ulong Next, long Additions, ulong Version) Searched { get; set; }
 
     public Hole? Hole { get; set; }
@@ -34,27 +34,27 @@ internal sealed class Track(LogStream stream)
     /// <summary>A head of the stream, and when the log learned of it.</summary>
     public DatedNumber Known { get; set; }
 
-    /// <summary>Whether all partners have been asked for a hole in vain.</summary>
+    /// <summary>Whether all partners have been asked for a hole without success.</summary>
     public bool WasSought { get; set; }
 
     public ulong LastGapEnd { get; set; }
 
-    /// <summary>The last message that was passed over because the reader began later.</summary>
+    /// <summary>The last message that was skipped because the reader began later.</summary>
     public ulong Start { get; set; }
 
-    /// <summary>The messages ahead that the reader passes over, because an earlier life or lineage has confirmed them.</summary>
+    /// <summary>The messages ahead that the reader skips, because an earlier run or lineage has confirmed them.</summary>
     public RangeSet Done { get; set; } = new();
 
-    /// <summary>The messages that could not be read. Each life tries them again, but none waits for them.</summary>
+    /// <summary>The messages that could not be read. The subscription retries them after each restart, but never waits for them.</summary>
     public RangeSet Unreadable { get; set; } = new();
 
-    /// <summary>The failures of an earlier life, until the reader reaches their messages.</summary>
+    /// <summary>The failures of an earlier run, until the reader reaches their messages.</summary>
     public Dictionary<ulong, Failure> Failures { get; } = [];
 
     /// <summary>The last message that a hole at the position can include.</summary>
     public ulong HoleLimit => Math.Min(Done.First - 1, Unreadable.EndOfRangeWith(Next) ?? ulong.MaxValue);
 
-    /// <summary>Whether the subscriber has got messages of this stream, and so would have to hear that its end is lost.</summary>
+    /// <summary>Whether the subscriber has received messages of this stream, and so must be notified if the stream's end is lost.</summary>
     public bool AwaitsEnd { get; set; }
 
     public Lease Lease { get; } = new();
@@ -76,7 +76,7 @@ internal sealed class Track(LogStream stream)
         return Next > before;
     }
 
-    /// <summary>Moves on, and lets go of the entries that are read.</summary>
+    /// <summary>Advances the position, and releases the entries that have been read.</summary>
     public void MarkRead(ulong number)
     {
         Position = new Position(number, Skipped: 0);

@@ -3,8 +3,8 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// Finds the subscriptions and groups that have a backlog and run nowhere. Many nodes keep their cursors, so only the first one of the
-/// directory reports them: it is sent every cursor that nobody saves any more.
+/// Finds the subscriptions and groups that have a backlog and run nowhere. Many nodes keep their cursors, so only the first node of the
+/// directory reports them. That node receives every orphaned cursor.
 /// </summary>
 internal sealed class IdleWatch(LogContext context, SubscriptionSurvey survey, LocalSubscriptions local, LogPartners partners)
 {
@@ -41,7 +41,7 @@ internal sealed class IdleWatch(LogContext context, SubscriptionSurvey survey, L
             Reports = [];
     }
 
-    /// <summary>Outside a cluster, no other node knows this one's named subscriptions.</summary>
+    /// <summary>Outside a cluster, no other node knows this node's named subscriptions.</summary>
     private void OnSurveyed(SurveyResult result) => Reports =
     [
         .. result.Subscriptions.Select(each => each.Info)

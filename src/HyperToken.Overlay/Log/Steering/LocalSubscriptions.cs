@@ -7,14 +7,14 @@ namespace HyperToken.Overlay.Log;
 /// <summary>Answers operators' requests for the subscriptions that this node runs, and for the cursors that it keeps.</summary>
 internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catalog, SubscriptionTable running, KeptCursors cursors)
 {
-    /// <summary>Of a longer object, operators get only the beginning.</summary>
+    /// <summary>Operators see at most this many bytes of an object.</summary>
     private const int MaxShownBytes = 16 << 10;
 
     /// <summary>Whether a cursor is behind or has parked messages, and may have no subscriber.</summary>
     public bool HasIdleCursor => Idle().Any(IdleWatch.IsUnattended);
 
     /// <param name="request">The request.</param>
-    /// <param name="mayKnow">Whether the node that asks may know of a subscription.</param>
+    /// <param name="mayKnow">Whether the requesting node may see a subscription.</param>
     public SubscriptionList List(ListSubscriptions request, Func<CursorName, bool> mayKnow)
     {
         var page = new SubscriptionList();
@@ -24,7 +24,7 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
         return page;
     }
 
-    /// <summary>Returns the number of messages that it has retried or skipped.</summary>
+    /// <summary>Returns the number of messages retried or skipped.</summary>
     public uint Steer(Steer request)
     {
         if (Find(request.Name) is not { } subscription)
@@ -125,7 +125,7 @@ internal sealed class LocalSubscriptions(LogContext context, StreamCatalog catal
         };
     }
 
-    /// <summary>The time is an estimate: nobody has read the messages, and they came after the cursor was saved.</summary>
+    /// <summary>The time is an estimate: the messages are unread, and arrived after the cursor was saved.</summary>
     private (long Behind, Instant Oldest) BacklogOf(Cursor cursor)
     {
         var saved = cursor.Streams.ToDictionary(each => each.Stream.ToStream());

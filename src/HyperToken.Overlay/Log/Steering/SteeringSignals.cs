@@ -16,10 +16,10 @@ internal abstract record SubscriptionRequest(CursorName Name) : SteeringRequest;
 /// <summary>Answered with an array of <see cref="FailedMessage"/>.</summary>
 internal sealed record ListFailedMessages(CursorName Name) : SubscriptionRequest(Name);
 
-/// <summary>Retries or skips one message, or with no id all parked ones. Answered with their number.</summary>
+/// <summary>Retries or skips one message, or with no id all parked ones. Answered with the number of messages affected.</summary>
 internal sealed record SteerMessages(CursorName Name, ulong? Id, bool IsRetry) : SubscriptionRequest(Name);
 
-/// <summary>Has a subscription read again from a time on, or pass over everything before it.</summary>
+/// <summary>Moves a subscription to a point in time. Later messages are redelivered, and earlier ones are skipped.</summary>
 internal sealed record RewindSubscription(CursorName Name, TimeSpan Ago) : SubscriptionRequest(Name);
 
 internal sealed record DeleteSubscription(CursorName Name) : SubscriptionRequest(Name);
@@ -27,11 +27,11 @@ internal sealed record DeleteSubscription(CursorName Name) : SubscriptionRequest
 internal sealed record SteeringRefused(string Reason);
 
 /// <summary>The subscriptions that the nodes run or keep a cursor of.</summary>
-/// <param name="Subscriptions">For each, the word of the node that runs it, or else the newest cursor.</param>
-/// <param name="Unheard">The members of the cluster that have not answered, or run an earlier version.</param>
+/// <param name="Subscriptions">For each subscription, the report of the node that runs it, or else the newest cursor.</param>
+/// <param name="Unheard">The members of the cluster that have not responded, or run an earlier version.</param>
 internal sealed record SurveyResult(IReadOnlyList<SurveyedSubscription> Subscriptions, IReadOnlyList<string> Unheard);
 
 /// <param name="Info">The subscription.</param>
-/// <param name="Source">The peer that has described it, or null for this one.</param>
-/// <param name="SourceName">That peer's name for people.</param>
+/// <param name="Source">The peer that has described it, or null for this peer.</param>
+/// <param name="SourceName">That peer's display name.</param>
 internal sealed record SurveyedSubscription(SubscriptionInfo Info, Identity.PeerId? Source, string SourceName);

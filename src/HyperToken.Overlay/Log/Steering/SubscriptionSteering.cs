@@ -13,7 +13,7 @@ internal sealed class SubscriptionSteering(
         LogRequests requests)
 {
     /// <summary>
-    /// More than a running subscription adds to its version before it hears of the new cursor. A group adds microseconds.
+    /// Exceeds the growth of a running subscription's version until the new cursor reaches it. A group's version counts microseconds.
     /// </summary>
     private const ulong VersionLead = 60_000_000;
 
@@ -29,7 +29,7 @@ internal sealed class SubscriptionSteering(
             Refuse(request, $"No node in reach knows the {name.Describe()}.");
     });
 
-    /// <summary>Answers the log of another node. It may see and change what it may keep a cursor of.</summary>
+    /// <summary>Responds to another node's log. That node may see and change only the subscriptions whose cursors it may keep.</summary>
     public void OnRequest(LogPeer from, LogMessage request)
     {
         if (request.ListSubscriptions is { } listing)
@@ -124,7 +124,7 @@ internal sealed class SubscriptionSteering(
             IsDeleted = request is DeleteSubscription,
             IsRewound = request is RewindSubscription,
 
-            // An earlier version takes a deleted cursor for one that has read nothing.
+            // An earlier version treats a deleted cursor as one that has read nothing.
             MarkUntil = long.MaxValue,
         };
         keepers.Replace(cursor, [.. survey.Peers], hasAll => context.Answer(request.Caller, hasAll ? null : new SteeringRefused(

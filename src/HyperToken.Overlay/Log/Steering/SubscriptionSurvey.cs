@@ -3,11 +3,11 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// Asks all members of the cluster, or outside one all neighbours, which subscriptions they run and which cursors they keep.
+/// Asks all members of the cluster, or outside a cluster all neighbours, which subscriptions they run and which cursors they keep.
 /// </summary>
 internal sealed class SubscriptionSurvey(LogContext context, LocalSubscriptions local, LogPartners partners, LogRequests requests)
 {
-    /// <summary>Beyond it, the rest of a node's list is left out.</summary>
+    /// <summary>A node's list is truncated after this many items.</summary>
     private const int MaxItems = 2 * KeptCursors.MaxCursors;
 
     /// <summary>The surveys that wait for links to the members.</summary>
@@ -34,7 +34,7 @@ internal sealed class SubscriptionSurvey(LogContext context, LocalSubscriptions 
         }
     }
 
-    /// <summary>Reads a whole list, page by page. The callback gets null if the peer does not answer.</summary>
+    /// <summary>Reads a whole list, page by page. The callback gets null if the peer does not respond.</summary>
     /// <param name="peer">The peer, or null for this node.</param>
     /// <param name="failedOf">The subscription whose failed messages to list, or null to list the subscriptions.</param>
     /// <param name="onDone">The callback.</param>
@@ -67,7 +67,7 @@ internal sealed class SubscriptionSurvey(LogContext context, LocalSubscriptions 
     {
         var best = copies.MaxBy(each => (each.Info.RunsHere, each.Info.Cursor.Generation, each.Info.Cursor.Version))!;
 
-        // Had it run on a node that answers, that would have said so.
+        // If every node has responded, the node that runs the subscription would have reported it.
         best.Info.SeemsToRun &= !hasHeardAll;
         return best;
     }

@@ -3,7 +3,7 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Log;
 
-/// <summary>The messages that some cursors have yet to read, as of one moment.</summary>
+/// <summary>A snapshot of the messages that a set of cursors has yet to read.</summary>
 internal sealed class Backlogs
 {
     private readonly Cursor[] _cursors;
@@ -43,7 +43,7 @@ internal sealed class Backlogs
         return unread;
     }
 
-    /// <summary>Returns null for all messages: a cursor that does not know the stream has read none.</summary>
+    /// <summary>Returns null if all messages are unread, because some cursor does not know the stream.</summary>
     private RangeSet? UnreadOf(StreamId stream) =>
         _streams.TryGetValue(stream, out var known) && known.Cursors >= _cursors.Length ? known.Unread : null;
 }

@@ -11,11 +11,11 @@ internal sealed class ChunkCollector(LogContext context)
 
     private readonly Dictionary<(StreamId Stream, ulong Number), Chunks> _messages = [];
 
-    /// <summary>Whether a message is on its way, so that nobody needs to ask for it.</summary>
+    /// <summary>Whether a message's chunks are still arriving, so that no fetch is needed.</summary>
     public bool IsArriving(StreamId stream, ulong number) =>
         _messages.TryGetValue((stream, number), out var chunks) && (chunks.IsOwn || context.Now - chunks.LatestAt < MaxPause);
 
-    /// <summary>Adds a chunk. Returns the entry of its message if that is complete now.</summary>
+    /// <summary>Adds a chunk. Returns the entry of its message if the message is complete now.</summary>
     public LogEntry? Add(LogEntry part)
     {
         var body = Envelope.FromWire(part.Bytes).OpenAll()[0];
@@ -37,7 +37,7 @@ internal sealed class ChunkCollector(LogContext context)
             : null;
     }
 
-    /// <summary>Gives up the oldest messages beyond the limits of repair. Replay fetches them if somebody needs them.</summary>
+    /// <summary>Drops the oldest messages beyond the limits of repair. Replay fetches them if a reader needs them.</summary>
     public void Expire()
     {
         var limits = context.Peer.Broadcast.Repair;

@@ -4,7 +4,7 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Log;
 
-/// <summary>Lets publishers wait until their messages are on disk, in this peer's file and in those of others.</summary>
+/// <summary>Lets publishers wait until their messages are on disk, in this peer's file and in the files of other peers.</summary>
 internal sealed class DiskCopies(LogContext context, StreamCatalog catalog, LogFile? file, LogPartners partners, LogRequests requests)
 {
     private static readonly TimeSpan AskInterval = TimeSpan.FromMilliseconds(10);
@@ -36,7 +36,7 @@ internal sealed class DiskCopies(LogContext context, StreamCatalog catalog, LogF
             file.AfterCommit(failure => OnCommitted(waits, failure));
     }
 
-    /// <summary>Ends the waits for messages that may never leave, because the peer has crashed or stopped.</summary>
+    /// <summary>Fails the waits for messages that may never be sent, because the peer has crashed or stopped.</summary>
     public void FailAll(Exception cause) => Fail(_ => true, (_, _) => cause);
 
     public void Expire() => Fail(
@@ -54,7 +54,7 @@ internal sealed class DiskCopies(LogContext context, StreamCatalog catalog, LogF
             Ask(peer);
     }
 
-    /// <summary>Answers which of some messages are in the file.</summary>
+    /// <summary>Responds with those of the requested messages that are in the file.</summary>
     public void OnCheck(LogPeer from, LogMessage request) => file?.AfterCommit(_ =>
     {
         var found = new NumberList();
@@ -64,7 +64,7 @@ internal sealed class DiskCopies(LogContext context, StreamCatalog catalog, LogF
         requests.Answer(from, request, new LogMessage { OnDisk = found });
     });
 
-    /// <summary>A node that restarts brings the same file under a new key, so only linked peers count, and each address once.</summary>
+    /// <summary>A node that restarts has the same file under a new key, so only linked peers count, and each address once.</summary>
     private static int FilesOf(HashSet<LogPeer> holders) => holders
         .Where(peer => peer.IsLinked)
         .DistinctBy(peer => peer.Node ?? (peer.Contact is { IsSigned: true, IsDialable: true } ? peer.Contact.Address : peer.Contact.Id.ToString()))

@@ -4,19 +4,21 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Overlay.Log;
 
-/// <summary>Hears of trouble that a store has overcome.</summary>
-/// <param name="kind">A few fixed words. Warnings are limited for each kind, so a frequent one cannot hide another.</param>
+/// <summary>Receives a warning about a problem that a store has recovered from.</summary>
+/// <param name="kind">A few fixed words. Warnings are rate-limited per kind, so a frequent kind cannot hide another.</param>
 /// <param name="text">The text for the operator.</param>
 internal delegate void StoreWarning(string kind, string text);
 
-/// <summary>Keeps one peer's log over restarts. One thread calls it at a time. A call that fails throws an <see cref="IOException"/>.</summary>
+/// <summary>
+/// Persists one peer's log across restarts. One thread calls it at a time. A call that fails throws an <see cref="IOException"/>.
+/// </summary>
 internal interface ILogStore : IDisposable
 {
     /// <summary>The size of the content. It is known without a read.</summary>
     long Bytes { get; }
 
-    /// <summary>Whether the store held a cursor of this node when it was opened, and has never dropped one for lack of room.</summary>
-    /// <remarks>A store without cursors may have replaced a lost one, even if an earlier process has opened it.</remarks>
+    /// <summary>Whether the store held a cursor of this node when it was opened, and has never evicted a cursor.</summary>
+    /// <remarks>A store without cursors may have replaced a lost store, even if an earlier process has opened it.</remarks>
     bool KnowsAllCursors { get; }
 
     IReadOnlyList<StreamHead> ReadHeads();
@@ -27,12 +29,12 @@ internal interface ILogStore : IDisposable
     /// <summary>Reads a cursor that is kept for another member. Returns null if there is none, and no bytes if it is damaged.</summary>
     byte[]? ReadMemberCursor(MemberCursorKey key);
 
-    /// <summary>Returns all cursors that are not damaged. Those of this node and of groups have no node.</summary>
+    /// <summary>Returns all cursors that are not damaged. The key's node is empty for cursors of this node and of groups.</summary>
     IReadOnlyList<(MemberCursorKey Key, byte[] Cursor)> ReadAllCursors();
 
     /// <summary>
-    /// Returns the entries of a stream that end at or after a number, in order, with or without holes between them. It stops after the
-    /// entry with which they reach <paramref name="bytes"/>.
+    /// Returns the entries of a stream that end at or after a sequence number, in order, with or without holes between them. It stops after
+    /// the entry that brings the total size to <paramref name="bytes"/>.
     /// </summary>
     IReadOnlyList<LogEntry> Read(StreamId stream, ulong from, int bytes);
 
@@ -52,7 +54,7 @@ internal interface ILogStore : IDisposable
 }
 
 /// <summary>The changes of one transaction.</summary>
-/// <param name="Entries">New entries. The head of each one's stream is in this batch or in an earlier one.</param>
+/// <param name="Entries">New entries. The head of each entry's stream is in this batch or in an earlier one.</param>
 /// <param name="Heads">Heads that are new or have changed.</param>
 /// <param name="Forgotten">Streams to remove with their entries, before anything is added.</param>
 /// <param name="Cursors">Cursors that are new or have changed.</param>
@@ -60,7 +62,7 @@ internal sealed record LogBatch(
     IReadOnlyList<LogEntry> Entries, IReadOnlyList<StreamHead> Heads, IReadOnlyList<StreamId> Forgotten,
     IReadOnlyDictionary<SubscriptionKey, byte[]> Cursors)
 {
-    /// <summary>Cursors of other members that are new or have changed. They never push out the node's own.</summary>
+    /// <summary>Cursors of other members that are new or have changed. They never evict this node's own cursors.</summary>
     public IReadOnlyDictionary<MemberCursorKey, byte[]> MemberCursors { get; init; } = ReadOnlyDictionary<MemberCursorKey, byte[]>.Empty;
 }
 
@@ -69,7 +71,7 @@ internal sealed record StreamHead(
     StreamId Stream, PeerId? Publisher, ulong Last, Instant FirstAt, Instant LastAt, Instant ForgetAt, ulong Filled,
     bool IsOwn, bool IsSigned)
 {
-    /// <summary>It holds only for this <see cref="Last"/>.</summary>
+    /// <summary>Valid only for this value of <see cref="Last"/>.</summary>
     public StreamEnd End { get; init; }
 }
 
@@ -78,26 +80,26 @@ internal enum StreamEnd
 {
     Unknown = 0,
 
-    /// <summary>Its publisher has no file, and was running when this log last heard of it.</summary>
+    /// <summary>The publisher has no file, and was running at its last contact with this log.</summary>
     Watched = 1,
 
-    /// <summary>Its publisher is gone, and may have published more than any log knows.</summary>
+    /// <summary>The publisher is gone, and may have published more than any log knows.</summary>
     Lost = 2,
 
-    /// <summary>Its publisher has left in order, or has crashed in sight of a log.</summary>
+    /// <summary>The publisher shut down gracefully, or crashed while a log was connected to it.</summary>
     Complete = 3,
 }
 
-/// <summary>Names a subscription of another member of the cluster.</summary>
+/// <summary>Identifies a subscription of another member of the cluster.</summary>
 internal readonly record struct MemberCursorKey(string Node, string Topic, string Name);
 
-/// <summary>Names a subscription of this node. The topic of a peer's handler is empty.</summary>
+/// <summary>Identifies a subscription of this node. The topic of a peer's handler is empty.</summary>
 internal readonly record struct SubscriptionKey(string Topic, string Name)
 {
-    /// <summary>Whether it belongs to a group, and runs on one node after the other.</summary>
+    /// <summary>Whether the subscription belongs to a group, and so can move between nodes.</summary>
     public bool IsGroup { get; init; }
 
-    /// <summary>Whether it has no cursor, and ends with its subscriber. Its name only tells it from others.</summary>
+    /// <summary>Whether the subscription has no cursor and ends with its subscriber. Its name is only a unique id.</summary>
     public bool IsTransient { get; init; }
 
     public string ShownTopic => Topics.LoggedTopic.Show(Topic);
@@ -107,7 +109,7 @@ internal readonly record struct SubscriptionKey(string Topic, string Name)
     public override string ToString() => $"{(IsGroup ? "group " : "")}'{Name}'{(Topic.Length == 0 ? "" : $" of topic '{ShownTopic}'")}";
 }
 
-/// <summary>The number of a message in its stream, and a time at which it had been published.</summary>
+/// <summary>A message's sequence number, and a time by which the message had been published.</summary>
 internal readonly record struct DatedNumber(ulong Number, Instant At)
 {
     public static DatedNumber Max(DatedNumber one, DatedNumber other) => one.Number >= other.Number ? one : other;

@@ -21,7 +21,10 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogMem
         return stream;
     }
 
-    /// <summary>Returns the first entry that ends at or after a number, and those that follow it without a hole, about so many bytes.</summary>
+    /// <summary>
+    /// Returns the first entry that ends at or after a sequence number, and the contiguous entries after it, up to about
+    /// <paramref name="bytes"/>.
+    /// </summary>
     public List<LogEntry> Read(LogStream stream, ulong from, int bytes)
     {
         var inMemory = stream.InMemory.Find(from)?.First ?? ulong.MaxValue;
@@ -39,7 +42,7 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogMem
         return run;
     }
 
-    /// <summary>Returns the last message that is known to be from before a time, kept or not; the default if there is none.</summary>
+    /// <summary>Returns the last message that is known to be from before a time, retained or not; the default if there is none.</summary>
     public DatedNumber LastBefore(LogStream stream, Instant time)
     {
         if (stream.FirstAt >= time)
@@ -51,7 +54,9 @@ internal sealed class LocalLog(LogContext context, StreamCatalog catalog, LogMem
         return DatedNumber.Max(known, file?.LastBefore(stream, time) ?? default);
     }
 
-    /// <summary>Returns this node's entries that repair would still offer if the process had not ended, as many as it keeps.</summary>
+    /// <summary>
+    /// Returns this node's entries that repair would still offer if the process had not ended, within the limits of repair.
+    /// </summary>
     public IReadOnlyCollection<LogEntry> ReadOwnRecent()
     {
         var limits = context.Peer.Broadcast.Repair;

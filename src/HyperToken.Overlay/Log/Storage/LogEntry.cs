@@ -6,32 +6,34 @@ using ChunkList = HyperToken.Overlay.Wire.Messages.ChunkList;
 
 namespace HyperToken.Overlay.Log;
 
-/// <summary>A pack, a single message or a large one, in the bytes that its publisher has signed.</summary>
-/// <param name="Stream">The life of the publisher.</param>
-/// <param name="First">The number of the first message.</param>
-/// <param name="Last">The number of the last message.</param>
+/// <summary>A pack, a single message or a chunked message, in the bytes that its publisher has signed.</summary>
+/// <param name="Stream">The stream of one incarnation of the publisher.</param>
+/// <param name="First">The sequence number of the first message.</param>
+/// <param name="Last">The sequence number of the last message.</param>
 /// <param name="At">The time at which it arrived here, or at the peer from whose log it was read.</param>
 /// <param name="Bytes">An envelope, or a <see cref="ChunkList"/>.</param>
-/// <param name="IsChunked">Whether it is the latter.</param>
+/// <param name="IsChunked">Whether the bytes are a <see cref="ChunkList"/>.</param>
 internal sealed record LogEntry(StreamId Stream, ulong First, ulong Last, Instant At, ReadOnlyMemory<byte> Bytes, bool IsChunked)
 {
-    /// <summary>Whether it has a signature, which may be wrong, or counts as if it had one.</summary>
+    /// <summary>Whether the entry has a signature, valid or not, or a member vouches for it.</summary>
     public bool IsSigned => IsVouchedFor || HasSignature;
 
-    /// <summary>Whether other peers get it with a signature, which may be wrong.</summary>
+    /// <summary>Whether other peers receive the entry with a signature, valid or not.</summary>
     public bool HasSignature => SignedLate is not null
         || (EnvelopeCodec.TrySplit(IsChunked ? Envelopes().First().Bytes : Bytes, out _, out var proof) && proof is not null);
 
-    /// <summary>Whether it comes from a member of this peer's closed cluster, in the name of a publisher that signs for others.</summary>
+    /// <summary>
+    /// Whether the entry comes from a member of this peer's closed cluster, on behalf of a publisher that signs for outside peers.
+    /// </summary>
     public bool IsVouchedFor { get; set; }
 
-    /// <summary>Whether it came over a trusted link, and its signature has yet to be found right.</summary>
+    /// <summary>Whether the entry arrived over a trusted link, and its signature is not verified yet.</summary>
     public bool IsUnchecked { get; set; }
 
     /// <summary>Whether this peer has published it without a signature before its log started, and has yet to sign it.</summary>
     public bool IsOwnUnsigned { get; set; }
 
-    /// <summary>The bytes with that signature, for other peers.</summary>
+    /// <summary>The bytes with the deferred signature, for other peers.</summary>
     public ReadOnlyMemory<byte>? SignedLate { get; set; }
 
     public static LogEntry OfChunks(StreamId stream, ulong number, Instant at, IEnumerable<ReadOnlyMemory<byte>> envelopes) =>
@@ -76,10 +78,10 @@ internal sealed class EntryIndex
     private readonly SortedSet<ulong> _ends = [];
     private readonly Dictionary<ulong, LogEntry> _entries = [];
 
-    /// <summary>Returns the entries that end at or after a number, in order.</summary>
+    /// <summary>Returns the entries that end at or after a sequence number, in order.</summary>
     public IEnumerable<LogEntry> From(ulong number) => _ends.GetViewBetween(number, ulong.MaxValue).Select(end => _entries[end]);
 
-    /// <summary>Returns the first of them, or null.</summary>
+    /// <summary>Returns the first entry that ends at or after a sequence number, or null.</summary>
     public LogEntry? Find(ulong number) => _ends.Count == 0 || number > _ends.Max ? null : _entries[_ends.GetViewBetween(number, ulong.MaxValue).Min];
 
     public DatedNumber LastBefore(Instant time) =>

@@ -2,14 +2,16 @@ using HyperToken.Overlay.Broadcast;
 
 namespace HyperToken.Overlay.Log;
 
-/// <summary>Gathers changes for the store, and commits them together. The store's failures end here: the peer goes on from memory.</summary>
+/// <summary>
+/// Batches changes for the store, and commits them together. Failures of the store do not propagate: the peer continues from memory.
+/// </summary>
 internal sealed class LogFile
 {
-    /// <summary>Changes that nobody waits for gather this long.</summary>
+    /// <summary>How long changes are batched if no caller waits for them.</summary>
     private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
 
-    /// <summary>The store removes old entries as it writes, so it also writes when nothing happens.</summary>
+    /// <summary>The store removes old entries as it writes, so an idle log writes at this interval too.</summary>
     private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(1);
 
     private readonly LogContext _context;
@@ -54,7 +56,7 @@ internal sealed class LogFile
 
     public DatedNumber LastBefore(LogStream stream, Instant time) => Try(() => _store.LastBefore(stream.Id, time));
 
-    /// <summary>Returns false if the store cannot say whether it has the cursor.</summary>
+    /// <summary>Returns false if the store cannot be read.</summary>
     public bool TryReadCursor(SubscriptionKey key, out byte[]? cursor)
     {
         (var isRead, cursor) = Try(() => (true, _store.ReadCursor(key)));
@@ -146,8 +148,8 @@ internal sealed class LogFile
     }
 
     /// <summary>
-    /// The clock may have been set since an earlier process wrote a head. No time lies in the future, and a stream is not forgotten while
-    /// the store keeps its messages.
+    /// Corrects a head's times, because the clock may have changed since an earlier process wrote them. No message time may lie in the
+    /// future, and a stream must not expire while the store retains its messages.
     /// </summary>
     private StreamHead Redate(StreamHead head)
     {
@@ -170,7 +172,7 @@ internal sealed class LogFile
 
     private void WriteSoon()
     {
-        // No entry may leave the memory before it is in the file.
+        // An entry must reach the file before it is evicted from memory.
         var limits = _context.Peer.Broadcast.Repair;
         var isLarge = _bytes > limits.MaxBytes / 16 || _entries.Count > limits.MaxMessages / 16;
         if (Failure is null)

@@ -1,8 +1,8 @@
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// Decides how long entries stay in memory. It has the limits of repair, with which it shares the bytes of broadcasts. But without a
-/// file, the backlog of a subscription that runs or has just stopped stays beyond its time, while there is room.
+/// Decides how long entries stay in memory. It uses the limits of repair, with which it shares the bytes of broadcasts. Without a file, the
+/// backlog of a running or recently stopped subscription outlasts the retention time, as far as capacity allows.
 /// </summary>
 internal sealed class LogMemory(LogContext context, KeptCursors cursors, LogPartners partners, LogFile? file)
 {
@@ -18,7 +18,7 @@ internal sealed class LogMemory(LogContext context, KeptCursors cursors, LogPart
     private Backlogs Backlogs => _backlogs ??= new Backlogs(
         file is { Failure: null } ? [] : cursors.All.Where(copy => context.Now - copy.At < Limits.Window));
 
-    /// <summary>Returns false if another entry contains it.</summary>
+    /// <summary>Returns false if another entry contains this one.</summary>
     public bool TryAdd(LogStream stream, LogEntry entry)
     {
         if (!stream.InMemory.TryAdd(entry))
@@ -45,7 +45,7 @@ internal sealed class LogMemory(LogContext context, KeptCursors cursors, LogPart
     }
 
     /// <summary>
-    /// Lets go of the overdue entries that have been read, and warns of a backlog that will soon be too large. Call it now and then.
+    /// Evicts the overdue entries that have been read, and warns of a backlog that will soon be too large. Call it periodically.
     /// </summary>
     public void Review()
     {

@@ -3,17 +3,19 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Overlay.Log;
 
-/// <summary>The streams that a log has heard of, and how far each has come. Readers learn from it that they have missed something.</summary>
+/// <summary>
+/// The streams that a log knows, each with its latest sequence number. Readers use the catalog to detect missed messages.
+/// </summary>
 internal sealed class StreamCatalog(LogContext context)
 {
     public const int MaxStreams = 4096;
 
-    /// <summary>So many streams are remembered however old they are, because a publisher may be silent for weeks.</summary>
+    /// <summary>This many streams are remembered however old they are, because a publisher may be silent for weeks.</summary>
     public const int MinStreams = 256;
 
     private readonly Dictionary<StreamId, LogStream> _streams = [];
 
-    // It begins at the time, so that it also grows over a restart.
+    // Starts at the current time, so that the version also grows across a restart.
     private ulong _version = (ulong)context.Now.Micros;
     private Instant _forgottenUntil;
 
@@ -25,7 +27,7 @@ internal sealed class StreamCatalog(LogContext context)
 
     public LogStream? Find(StreamId id) => _streams.GetValueOrDefault(id);
 
-    /// <summary>Returns a stream. A new one may push out the oldest, and unproven ones go first.</summary>
+    /// <summary>Gets or adds a stream. Adding may evict the oldest stream, and unproven streams are evicted first.</summary>
     public LogStream Get(StreamId id)
     {
         if (Find(id) is { } known)
@@ -42,7 +44,9 @@ internal sealed class StreamCatalog(LogContext context)
         return _streams[id] = new LogStream(id);
     }
 
-    /// <summary>Returns a stream that is known to be signed. If unsigned messages came first, they were forged, and it begins anew.</summary>
+    /// <summary>
+    /// Returns a stream that is known to be signed. If unsigned messages came first, they were forged, and the stream is reset.
+    /// </summary>
     public LogStream GetSigned(StreamId id)
     {
         if (Find(id) is { IsSigned: false } forged)
@@ -57,7 +61,9 @@ internal sealed class StreamCatalog(LogContext context)
         return stream;
     }
 
-    /// <summary>Whether another peer's word may add a stream. It pushes out nothing, and brings back none that readers have forgotten.</summary>
+    /// <summary>
+    /// Whether another peer's report may add a stream. A report must not evict a stream, or restore one that readers have forgotten.
+    /// </summary>
     public bool Admits(Instant forgetAt) =>
         _streams.Count < MinStreams || (_streams.Count < MaxStreams && forgetAt > context.Now && forgetAt > _forgottenUntil);
 
@@ -68,7 +74,7 @@ internal sealed class StreamCatalog(LogContext context)
         (All.Count >= MinStreams && savedAt + context.Settings.RememberFor < context.Now)
         || (All.Count == MaxStreams && (All.All(stream => stream.LastAt > savedAt) || followed.Any(id => Find(id) is null)));
 
-    /// <summary>Notes that a stream has come at least as far as a message.</summary>
+    /// <summary>Records that a stream extends at least to a given message.</summary>
     public void Extend(LogStream stream, DatedNumber message, Instant forgetAt)
     {
         stream.FirstAt = Instant.Min(stream.FirstAt, message.At);
@@ -119,7 +125,7 @@ internal sealed class StreamCatalog(LogContext context)
     }
 }
 
-/// <summary>The broadcasts of one life of one publisher, as a log knows them.</summary>
+/// <summary>The broadcasts of one incarnation of one publisher, as a log knows them.</summary>
 internal sealed class LogStream(StreamId id)
 {
     public StreamId Id => id;
@@ -129,18 +135,20 @@ internal sealed class LogStream(StreamId id)
     /// <summary>Whether this node has published it, perhaps under an earlier key.</summary>
     public bool IsOwn { get; set; }
 
-    /// <summary>Whether its messages are signed, or null until one of them, a member or the file has shown that.</summary>
+    /// <summary>Whether the stream's messages are signed. Null until a message, a member or the file has shown that.</summary>
     public bool? IsSigned { get; set; }
 
     public bool IsSaidToBeSigned { get; set; }
 
-    /// <summary>Whether pages without signatures are refused. Until a message has arrived, the word of one partner is enough for that.</summary>
+    /// <summary>
+    /// Whether pages without signatures are rejected. Until a message has arrived, one partner's report is enough for that.
+    /// </summary>
     public bool NeedsSignatures => IsSigned ?? IsSaidToBeSigned;
 
-    /// <summary>The highest number that this log has seen, or that another one has named.</summary>
+    /// <summary>The highest sequence number that this log has seen, or that another log has reported.</summary>
     public ulong Last { get; set; }
 
-    /// <summary>It holds only for the present <see cref="Last"/>.</summary>
+    /// <summary>Valid only for the current value of <see cref="Last"/>.</summary>
     public StreamEnd End { get; set; }
 
     /// <summary>The time of the earliest known message.</summary>
@@ -152,24 +160,24 @@ internal sealed class LogStream(StreamId id)
     /// <summary>The time at which this log learned of <see cref="Last"/>.</summary>
     public Instant GrewAt { get; set; }
 
-    /// <summary>The time from which no log keeps any of it.</summary>
+    /// <summary>The time after which no log retains any message of the stream.</summary>
     public Instant ForgetAt { get; set; }
 
-    /// <summary>Orders the changes of all heads, so that other logs can ask for the news.</summary>
+    /// <summary>Orders the changes of all heads, so that other logs can request only the latest changes.</summary>
     public ulong Version { get; set; }
 
-    /// <summary>The number up to which the file has got all that anybody had.</summary>
+    /// <summary>The sequence number up to which the file has received every message that any peer had.</summary>
     public ulong Filled { get; set; }
 
-    /// <summary>The last message that was dropped while the file failed.</summary>
+    /// <summary>The last message that was dropped while the file was failing.</summary>
     public ulong LastDropped { get; set; }
 
-    /// <summary>Whether one of its messages has been here. Otherwise another peer may have invented it.</summary>
+    /// <summary>Whether this log has held one of the stream's messages. Otherwise another peer may have invented the stream.</summary>
     public bool IsProven => Additions > 0 || Filled > 0;
 
     public EntryIndex InMemory { get; } = new();
 
-    /// <summary>The last message that has left the memory.</summary>
+    /// <summary>The last message that was evicted from memory.</summary>
     public DatedNumber Evicted { get; set; }
 
     /// <summary>The number of entries added. A reader at a hole looks again when it changes.</summary>

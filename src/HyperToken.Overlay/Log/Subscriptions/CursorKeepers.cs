@@ -2,19 +2,21 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Log;
 
-/// <summary>Saves and finds this node's cursors with other members of its cluster, and keeps theirs in return.</summary>
+/// <summary>
+/// Replicates this node's cursors to other cluster members and looks them up there. In return it keeps the cursors of those members.
+/// </summary>
 /// <remarks>
-/// A cursor goes to three members and to all files. Any node may run a group next, so a group's cursor goes to all partners. They include
-/// the directory and the files, which every log asks.
+/// A cursor goes to three members and to all peers with a file. Any node may run a group next, so a group's cursor goes to all partners.
+/// The partners include the directory and the peers with a file, which every log queries.
 /// </remarks>
 internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCursors kept, LogPartners partners, LogRequests requests)
 {
     public const int Copies = 3;
 
-    /// <summary>The most cursors on their way to one peer. More could overflow a link.</summary>
+    /// <summary>The maximum number of cursors in flight to one peer. More could overflow a link.</summary>
     private const int MaxHandOvers = 8;
 
-    /// <summary>An own cursor that was not saved for this long may belong to a subscription that has ended.</summary>
+    /// <summary>A cursor of this node that was not saved for this long may belong to a subscription that has ended.</summary>
     private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<CursorName, CursorSearch> _searches = [];
@@ -38,20 +40,20 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
             {
                 search.Offer(answer?.Kept?.Cursor);
 
-                // Only a file gets every cursor. Another member may never have been among its keepers.
+                // Only a peer with a file receives every cursor. Another member may never have been a keeper of this cursor.
                 search.IsCertain |= peer.HasFile && answer?.Kept?.RemembersAll == true;
                 _ = answer is null ? search.Asked.Remove(peer) : search.Answered.Add(peer);
             });
         }
     }
 
-    /// <summary>Whether a subscription has heard enough to begin, with or without a cursor.</summary>
+    /// <summary>Whether a subscription has enough responses to begin, with or without a cursor.</summary>
     public bool MayBegin(CursorSearch search)
     {
         if (!partners.IsSurveyed || (search.Since == Instant.Never && !kept.TryOffer(search)))
             return false;
 
-        // A new cursor would skip what the old one had not reached, so it takes longer to conclude that there is none.
+        // A new cursor would skip the old cursor's backlog, so wait longer before concluding that there is no cursor.
         search.Since = Instant.Min(search.Since, context.Now);
         search.IsCertain |= kept.RemembersAll && (file is not null || !search.Name.IsGroup);
         return (!partners.LacksMembers && KeepersOf(search.Name).All(search.Answered.Contains))
@@ -59,7 +61,7 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
             || (search.Answered.Count > 0 && context.HasCome(search.Since + context.Settings.GapTimeout));
     }
 
-    /// <summary>Saves a cursor, and reports whether a restart would find no older one instead.</summary>
+    /// <summary>Saves a cursor. Reports true if a restart would find this version rather than an older one.</summary>
     public void Save(Cursor cursor, Action<bool> report)
     {
         OnOtherCopy(kept.KeepOwn(cursor));
@@ -87,7 +89,7 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
         }
     }
 
-    /// <summary>Keeps an operator's cursor here and with other peers, and reports whether all have taken it.</summary>
+    /// <summary>Stores an operator's cursor here and on other peers, and reports whether all of them accepted it.</summary>
     public void Replace(Cursor cursor, LogPeer[] peers, Action<bool> report)
     {
         OnOtherCopy(cursor);
@@ -111,7 +113,7 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
         }
     }
 
-    /// <summary>Answers a member that saves or seeks a cursor.</summary>
+    /// <summary>Responds to a member that saves or looks up a cursor.</summary>
     public void OnRequest(LogPeer from, LogMessage request)
     {
         var name = request.KeepCursor?.Name ?? request.FindCursor;
@@ -126,7 +128,8 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
 
             var other = kept.Keep(cursor, from.Contact.Id);
 
-            // The file's copy of a running subscription is marked as a whole, so its owner need not wait for this disk.
+            // A running subscription's cursor marks all messages as possible duplicates when it is loaded from the file. So its owner need
+            // not wait for this commit.
             if (other is null && file is not null && (name.IsGroup || !cursor.IsRunning))
                 file.AfterCommit(_ => Answer(found: null));
             else
@@ -142,8 +145,8 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
     }
 
     /// <summary>
-    /// Passes on the cursors that nobody saves any more, so that they outlast the crashes of their keepers. They go to the directory,
-    /// because their owners ask that however large the cluster is.
+    /// Replicates orphaned cursors, which no subscription saves any more, so that they survive crashes of their keepers. They go to the
+    /// directory, which their owners query however large the cluster is.
     /// </summary>
     public void HandOverOrphans()
     {
@@ -161,7 +164,7 @@ internal sealed class CursorKeepers(LogContext context, LogFile? file, KeptCurso
             HandOver(orphans, peer);
     }
 
-    /// <summary>Goes on sending cursors to a peer. Returns true when it has them all.</summary>
+    /// <summary>Sends the next cursors to a peer. Returns true when the peer has them all.</summary>
     public bool HandOver(IEnumerable<KeptCopy> copies, LogPeer to)
     {
         var due = copies.Where(each =>

@@ -4,12 +4,13 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// Puts a reader where its cursor says, and merges other copies that turn up later. A copy of an earlier lineage shows that the
-/// subscription has begun anew by mistake: the reader then goes back for the messages that it skipped at its start, and for no others.
+/// Positions a reader at its cursor, and merges copies of the cursor that are found later. A copy of an earlier lineage (see
+/// <see cref="CursorSearch"/>) shows that the subscription started afresh by mistake. The reader then replays only the messages that it
+/// skipped at its start.
 /// </summary>
 internal sealed class CursorLineage
 {
-    /// <summary>Room for the saves of an earlier life beyond the one that was found, in case the clock was set back.</summary>
+    /// <summary>A margin for versions that an earlier run saved after the copy that was found, in case the clock was set back.</summary>
     private const ulong VersionsPerLife = 1UL << 16;
 
     private readonly LogContext _context;
@@ -22,7 +23,7 @@ internal sealed class CursorLineage
     private readonly ulong _firstVersion;
     private ulong _earlierVersion;
 
-    /// <param name="context">The log's surroundings.</param>
+    /// <param name="context">The log's context.</param>
     /// <param name="catalog">The streams.</param>
     /// <param name="reader">The subscription's reader, which has not read anything yet.</param>
     /// <param name="search">The search, which has found enough.</param>
@@ -41,7 +42,7 @@ internal sealed class CursorLineage
             HasStarts = true,
         };
 
-        // It begins at the time, so that this life also wins over one whose last save it has not found.
+        // The version starts at the current time, so that this run also supersedes a run whose last save was not found.
         _earlierVersion = found?.Version ?? 0;
         _firstVersion = _head.Version = Math.Max(_earlierVersion + VersionsPerLife, (ulong)context.Now.Micros);
         if (found is null or { IsDeleted: true })
@@ -54,38 +55,39 @@ internal sealed class CursorLineage
     }
 
     /// <summary>
-    /// The time up to which all messages are marked, because an earlier life may have gone beyond the leases that were found.
+    /// Messages up to this time are marked as possible duplicates, because an earlier run may have delivered beyond the leases that were
+    /// found.
     /// </summary>
     public Instant MarkUntil { get; private set; }
 
-    /// <summary>It is said for as long as the messages of a lost cursor would be kept.</summary>
+    /// <summary>Whether an earlier cursor may be lost. Stays true only for as long as that cursor's messages would be retained.</summary>
     public bool MayHaveLostEarlier => _head.MayHaveLostEarlier && _context.Now < new Instant(_head.Created) + _context.Settings.KeepFor;
 
     public CursorHead Head => new() { Version = _head.Version, Created = _head.Created, Generation = _head.Generation };
 
-    /// <summary>Returns the next save, without its streams and gaps.</summary>
+    /// <summary>Returns the next version of the cursor, without its streams and gaps.</summary>
     public Cursor NextVersion(bool isRunning)
     {
-        // After a partition with two dispatchers, the one that goes on has to win.
+        // After a partition with two dispatchers, the surviving dispatcher has to win.
         _head.Version = Math.Max(_head.Version + 1, _head.Name.IsGroup ? (ulong)_context.Now.Micros : 0);
         var cursor = _head.Clone();
         (cursor.Saved, cursor.IsRunning) = (_context.Now.Micros, isRunning);
 
-        // A dispatcher that does not stop in order may be cut off, and may save longer leases on its own side.
+        // A dispatcher that has not stopped gracefully may be partitioned, and may save longer leases on its side of the partition.
         cursor.MarkUntil = !cursor.Name.IsGroup ? 0 : isRunning ? long.MaxValue : MarkUntil.Micros;
         return cursor;
     }
 
-    /// <summary>Whether a copy stems from an operator's order that this life has not followed yet.</summary>
+    /// <summary>Whether a copy results from an operator's command that this run has not applied yet.</summary>
     public bool IsSupersededBy(Cursor other) =>
         other.Generation > _head.Generation && (other.Created != _head.Created || other.Version > _earlierVersion);
 
-    /// <summary>Whether a copy says something that this life does not know.</summary>
+    /// <summary>Whether a copy contains information that this run lacks.</summary>
     public bool IsNews(Cursor other) => other.Created == _head.Created
         ? other.Version > _head.Version || (other.Version > _earlierVersion && other.Version <= _firstVersion)
         : !_head.Absorbed.Contains(other.Created);
 
-    /// <summary>Merges a copy that <see cref="IsNews"/>. Returns true if it is of an earlier lineage.</summary>
+    /// <summary>Merges a copy for which <see cref="IsNews"/> is true. Returns true if it is of an earlier lineage.</summary>
     public bool Absorb(Cursor other)
     {
         var saved = other.Streams.ToDictionary(each => TrackOf(each, other));
@@ -106,7 +108,7 @@ internal sealed class CursorLineage
         _head.Absorbed.Clear();
         _head.Absorbed.Add(absorbed);
 
-        // Taking an earlier lineage for a later one would skip messages, so both the clocks and the positions have to say so.
+        // Mistaking an earlier lineage for a later one would skip messages, so both the clocks and the positions have to agree.
         if (isOverruled || (!_isCreatedHere && other.Created > _head.Created && saved.Any(each => each.Value.Start > each.Key.Start)))
             return false;
 
@@ -129,7 +131,7 @@ internal sealed class CursorLineage
             return;
         }
 
-        // The earlier lineage may have come further than its copy says, so the replay is marked.
+        // The earlier lineage may have delivered more than its copy records, so replayed messages are marked as possible duplicates.
         track.Lease.Use(track.Start);
         track.Done.Add(track.Start + 1, track.Position.Read);
         track.Start = earlier.Start;

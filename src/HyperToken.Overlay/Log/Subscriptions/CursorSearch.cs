@@ -3,7 +3,7 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// The search for the copies of one cursor. It goes on while the subscription runs, because a node with a copy may turn up late.
+/// The search for the copies of one cursor. It continues while the subscription runs, because a node with a copy may connect late.
 /// </summary>
 /// <remarks>
 /// A subscription that finds no cursor begins a new <i>lineage</i>, which <see cref="Cursor.Created"/> names. Versions compare only
@@ -22,7 +22,7 @@ internal sealed class CursorSearch(CursorName name)
     /// <summary>Whether the file has a copy that cannot be read.</summary>
     public bool IsDamaged { get; set; }
 
-    /// <summary>Whether a node that would know of the cursor has answered.</summary>
+    /// <summary>Whether a node that would know of the cursor has responded.</summary>
     public bool IsCertain { get; set; }
 
     public HashSet<LogPeer> Asked { get; } = [];
@@ -32,7 +32,9 @@ internal sealed class CursorSearch(CursorName name)
     /// <summary>The time since which the members to ask are known.</summary>
     public Instant Since { get; set; } = Instant.Never;
 
-    /// <summary>Of two copies of one save, the one that asks for fewer marks is first-hand.</summary>
+    /// <summary>
+    /// Keeps the newest copy of each lineage. Of two copies of one version, the original marks fewer messages as possible duplicates.
+    /// </summary>
     public void Offer(Cursor? cursor)
     {
         if (cursor is null)

@@ -3,8 +3,8 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// Saves one subscription's cursor. Beside each position stands a lease: the subscription delivers no further until it has saved a
-/// longer one. After a crash, the messages between position and lease are therefore the only ones that may come twice.
+/// Saves one subscription's cursor. Each position is saved with a lease, the highest sequence number that the subscription may deliver
+/// before it saves again. After a crash, the messages between position and lease are therefore the only ones that may be delivered twice.
 /// </summary>
 internal sealed class CursorWriter(
     LogContext context, CursorKeepers keepers, CursorLineage lineage, LogReader reader, DeliveryWindow window, OpenGaps gaps)
@@ -28,7 +28,7 @@ internal sealed class CursorWriter(
 
     public bool HasFailed { get; private set; }
 
-    /// <summary>Whether the cursor was saved at least once in this life.</summary>
+    /// <summary>Whether the cursor was saved at least once in this run.</summary>
     public bool HasBegun { get; private set; }
 
     public Instant NextDeadline => IsSaving ? Instant.Never : _saveAt;
@@ -37,20 +37,20 @@ internal sealed class CursorWriter(
     private IEnumerable<Track> Tracks =>
         reader.Tracks.Concat(window.All.Select(delivery => delivery.Track).Distinct()).DistinctBy(track => track.Stream.Id);
 
-    /// <summary>Has the next save begin without the usual pause.</summary>
+    /// <summary>Starts the next save without waiting for the interval.</summary>
     public void Hurry()
     {
         if (!HasFailed && !IsSaving)
             _saveAt = Instant.Zero;
     }
 
-    /// <summary>Has the next save begin at once, even if the last one has failed or still waits for a keeper.</summary>
+    /// <summary>Starts the next save immediately, even if the last one has failed or still waits for a keeper.</summary>
     public void Overtake() => (_saved, _saving, HasFailed, _saveAt) = (IsSaving ? null : _saved, null, false, Instant.Zero);
 
-    /// <summary>Has the next save happen even if it says the same, because a keeper has refused the last one.</summary>
+    /// <summary>Forces the next save even if nothing has changed, because a keeper has rejected the last save.</summary>
     public void Repeat() => _saved = null;
 
-    /// <param name="wantsMore">Whether the subscription goes on delivering. Otherwise it gives back the unused part of its leases.</param>
+    /// <param name="wantsMore">Whether the subscription keeps delivering. Otherwise it releases the unused part of its leases.</param>
     public void Advance(bool wantsMore)
     {
         if (context.Now < NextDeadline)
@@ -61,7 +61,7 @@ internal sealed class CursorWriter(
         var unconfirmed = window.All.ToLookup(delivery => delivery.Track);
         foreach (var track in Tracks)
         {
-            // A shorter lease holds from now on, and a longer one only when it is saved.
+            // A shorter lease applies immediately, and a longer one only when it is saved.
             var lease = track.Lease;
             var handedOut = unconfirmed[track].Where(each => each.IsOut || wantsMore).Select(each => each.Message.Sequence);
             lease.Asked = handedOut.Append(lease.Used).Append(wantsMore ? Forecast(track) : 0).Max();
@@ -83,7 +83,7 @@ internal sealed class CursorWriter(
             keepers.Save(cursor, isSaved => OnSaved(cursor, current, isSaved));
     }
 
-    /// <summary>Keepers take no cursor that is longer than a frame. It can do without causes and attempts.</summary>
+    /// <summary>Drops causes and attempt counts if necessary, because keepers accept no cursor that is longer than a frame.</summary>
     private void Shorten(Cursor cursor)
     {
         var failures = cursor.Streams.SelectMany(saved => saved.Failures).OrderBy(each => !each.IsParked).ToArray();
@@ -105,11 +105,11 @@ internal sealed class CursorWriter(
         one.Streams.Equals(other.Streams) && one.Gaps.Equals(other.Gaps)
             && (one.MarkUntil, one.IsRunning) == (other.MarkUntil, other.IsRunning);
 
-    /// <summary>Keepers hold a backlog only for a cursor that they have got lately.</summary>
+    /// <summary>Keepers retain a backlog only for a cursor that they have received recently.</summary>
     private bool IsReminderDue(Instant savedAt, bool wantsMore) =>
         wantsMore && context.Now - savedAt > context.Peer.Broadcast.Repair.Window / 4 && (reader.IsBehind || window.All.Any());
 
-    /// <summary>Returns how far the subscription may come in one or two seconds, at its own pace and at the publisher's.</summary>
+    /// <summary>Estimates how far the subscription will advance in one or two seconds, at its own pace and at the publisher's.</summary>
     private ulong Forecast(Track track)
     {
         var byReader = track.Next - 1 + Math.Max(track.Lease.Progress.At(context.Now), (ulong)context.Settings.SubscriberWindow);
@@ -136,7 +136,7 @@ internal sealed class CursorWriter(
 /// <summary>How far a subscription may deliver in one stream.</summary>
 internal sealed class Lease
 {
-    /// <summary>The last message that a subscriber may have seen, apart from those that are out at the moment.</summary>
+    /// <summary>The last message that a subscriber may have seen, apart from those that are in flight.</summary>
     public ulong Used { get; private set; }
 
     public ulong Granted { get; set; }
@@ -144,7 +144,7 @@ internal sealed class Lease
     /// <summary>The lease in the latest save.</summary>
     public ulong Asked { get; set; }
 
-    /// <summary>Counts the messages that the subscription has passed.</summary>
+    /// <summary>Counts the messages that the subscription has read.</summary>
     public RecentCount Progress { get; } = new();
 
     public void Use(ulong number) => Used = Math.Max(Used, number);

@@ -4,10 +4,10 @@ using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Overlay.Log;
 
-/// <summary>The messages that a subscription has read and that nobody has confirmed: the open ones, and the parked ones.</summary>
+/// <summary>The unconfirmed messages that a subscription has read. Each is either open (awaiting an outcome) or parked.</summary>
 internal sealed class DeliveryWindow(LogContext context)
 {
-    /// <summary>The most open messages, unless the user has set a limit.</summary>
+    /// <summary>The maximum number of open messages, unless the user has set a limit.</summary>
     public const int MaxOpen = 2048;
 
     public const int MaxParked = 1000;
@@ -20,7 +20,7 @@ internal sealed class DeliveryWindow(LogContext context)
     private (long Open, long Parked) _bytes;
 
     /// <summary>
-    /// The number of open messages that the subscriber wants. Those that have failed do not count, so they hold up no others.
+    /// The number of open messages that the subscriber wants. Failed messages do not count, so they do not block later ones.
     /// </summary>
     public int Size { get; set; }
 
@@ -44,10 +44,10 @@ internal sealed class DeliveryWindow(LogContext context)
     /// <summary>The number of all messages that were opened so far.</summary>
     public long Added { get; private set; }
 
-    /// <summary>The number of those before the oldest open one.</summary>
+    /// <summary>The number of messages opened before the oldest open one.</summary>
     public long Removed => _open.First?.Value.Index ?? Added;
 
-    /// <summary>The time since which the oldest open message is the oldest. Before that, it may only have waited for its turn.</summary>
+    /// <summary>The time at which the oldest open message became the oldest. Before that, it may only have waited for its turn.</summary>
     public Instant OldestSince { get; private set; }
 
     public void Add(Delivery delivery) => Link(_byNumber[delivery.Number] = new LinkedListNode<Delivery>(delivery));
@@ -61,7 +61,7 @@ internal sealed class DeliveryWindow(LogContext context)
             Unlink(node);
     }
 
-    /// <summary>Notes a failure. That may park a message, or open a parked one again.</summary>
+    /// <summary>Records a failure. That may park a message, or open a parked one again.</summary>
     public void SetFailure(Delivery delivery, Failure failure)
     {
         var node = _byNumber[delivery.Number];
@@ -100,10 +100,10 @@ internal sealed class DeliveryWindow(LogContext context)
 }
 
 /// <summary>A message that a subscriber has to confirm.</summary>
-/// <param name="number">Names it among all deliveries of this log.</param>
+/// <param name="number">Identifies the delivery within this log.</param>
 /// <param name="message">The message.</param>
 /// <param name="at">The time of its arrival.</param>
-/// <param name="track">Its stream, which stands right before it.</param>
+/// <param name="track">The reader's track, positioned just before the message.</param>
 internal sealed class Delivery(long number, EnvelopeBody message, Instant at, Track track)
 {
     public long Number => number;
@@ -121,10 +121,10 @@ internal sealed class Delivery(long number, EnvelopeBody message, Instant at, Tr
 
     public long Index { get; set; }
 
-    /// <summary>Whether a subscriber may have handled it.</summary>
+    /// <summary>Whether the message is marked as a possible duplicate, because a subscriber may have handled it.</summary>
     public bool IsMarked { get; set; }
 
-    /// <summary>Whether a subscriber or a dispatcher has it at the moment.</summary>
+    /// <summary>Whether a subscriber or a dispatcher currently holds the message.</summary>
     public bool IsOut { get; set; }
 
     public int Offers { get; set; }
@@ -132,22 +132,24 @@ internal sealed class Delivery(long number, EnvelopeBody message, Instant at, Tr
     /// <summary>The time from which its subscriber could begin the latest attempt.</summary>
     public Instant DueAt { get; set; }
 
-    /// <summary>Only its window changes it.</summary>
+    /// <summary>Only <see cref="DeliveryWindow"/> changes this once the delivery has been added.</summary>
     public Failure? Failure { get; set; }
 
     public bool IsParked => Failure?.IsParked == true;
 }
 
-/// <summary>The failed attempts at one message. A cursor keeps them, so a restart neither forgets them nor cuts a pause short.</summary>
+/// <summary>
+/// The failed attempts at one message. A cursor stores them, so a restart neither forgets them nor shortens a retry delay.
+/// </summary>
 /// <param name="Id">See <see cref="ObjectStamp"/>.</param>
-/// <param name="Attempts">Their number.</param>
-/// <param name="Cause">The reason of the last one.</param>
-/// <param name="At">The time of the last one.</param>
-/// <param name="Pause">The time before the next one.</param>
-/// <param name="IsParked">Whether there is no next one.</param>
+/// <param name="Attempts">The number of failed attempts.</param>
+/// <param name="Cause">The reason for the last failure.</param>
+/// <param name="At">The time of the last failure.</param>
+/// <param name="Pause">The delay before the next attempt.</param>
+/// <param name="IsParked">Whether the message is parked, so that no attempt follows.</param>
 internal sealed record Failure(ulong Id, int Attempts, string Cause, Instant At, TimeSpan Pause, bool IsParked)
 {
-    /// <summary>It is never more than the whole pause, whatever a clock has done.</summary>
+    /// <summary>Returns the remaining delay. It never exceeds the full delay, even if a clock was changed.</summary>
     public TimeSpan PauseLeftAt(Instant now) =>
         TimeSpan.FromTicks(Math.Clamp((Pause - (now - Instant.Min(At, now))).Ticks, 0, Outcome.MaxPause.Ticks));
 }

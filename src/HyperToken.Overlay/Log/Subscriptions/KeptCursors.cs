@@ -5,7 +5,7 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Log;
 
-/// <summary>The cursors that this node keeps, its own and those of others: in memory, and in its file if it has one.</summary>
+/// <summary>The cursors that this node keeps, its own and those of other nodes: in memory, and in its file if it has one.</summary>
 internal sealed class KeptCursors(LogContext context, LogFile? file)
 {
     public const int MaxCursors = 10_000;
@@ -18,14 +18,14 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
 
     public IReadOnlyCollection<KeptCopy> All => _copies.Values;
 
-    /// <summary>Those in memory, and those in the file that nobody has asked for since the start.</summary>
+    /// <summary>The cursors in memory, and the cursors in the file that have not been requested since the start.</summary>
     public IEnumerable<KeptCopy> Known =>
         All.Concat((_stored ??= ReadStored())?.Where(copy => !_copies.ContainsKey(copy.Cursor.Name)) ?? []);
 
-    /// <summary>Whether this node still has every cursor that it was sent within the time for which messages are kept.</summary>
+    /// <summary>Whether this node still has every cursor that it received within the retention time.</summary>
     public bool RemembersAll => !_hasDropped && context.Now - context.StartedAt >= context.Settings.KeepFor;
 
-    /// <summary>Looks for a cursor of a group or of another member. Returns false if the file cannot say whether it has one.</summary>
+    /// <summary>Looks for a cursor of a group or of another member. Returns false if the file cannot be read.</summary>
     public bool TryFind(CursorName name, out Cursor? cursor)
     {
         var isRead = _copies.ContainsKey(name) || TryLoad(name);
@@ -33,7 +33,7 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
         return isRead;
     }
 
-    /// <summary>Offers a search the copies of one of this node's own cursors. Returns false if the file cannot be read.</summary>
+    /// <summary>Adds the local copies of one of this node's cursors to a search. Returns false if the file cannot be read.</summary>
     public bool TryOffer(CursorSearch search)
     {
         search.Offer(_copies.GetValueOrDefault(search.Name)?.Cursor);
@@ -46,7 +46,7 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
         search.Offer(stored);
         search.IsDamaged = bytes is not null && stored is null;
 
-        // A group may have run on other nodes while this one was away.
+        // A group may have run on other nodes while this one was offline.
         search.IsCertain |= file.KnowsAllCursors && !search.Name.IsGroup;
         return true;
     }
@@ -59,8 +59,8 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
     }
 
     /// <summary>
-    /// Keeps a cursor of another node. Returns the copy that stays instead, if that is newer or has another lineage. Only the subscription
-    /// can merge two lineages, so a keeper holds on to the first until it gets a cursor that has absorbed it.
+    /// Stores another node's cursor. If the existing copy is newer or has another lineage, keeps and returns that copy instead. Only the
+    /// subscription can merge two lineages, so a keeper retains the first lineage until it receives a merged cursor.
     /// </summary>
     public Cursor? Keep(Cursor cursor, PeerId from)
     {
@@ -75,8 +75,8 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
     }
 
     /// <summary>
-    /// A file belongs to one node, so its own cursors hold even if the node's name has changed. A line break before a group's name keeps
-    /// it apart from a subscription of the same name.
+    /// A file belongs to one node, so its own cursors stay valid even if the node's name has changed. A line break before a group's name
+    /// keeps it apart from a subscription of the same name.
     /// </summary>
     private static SubscriptionKey FileKeyOf(CursorName name) => new(name.Topic, name.IsGroup ? $"\n{name.Name}" : name.Name);
 
@@ -111,8 +111,8 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
         if (Parse(bytes) is not { } cursor)
             return true;
 
-        // The subscription may have gone on while this node was away, so its leases prove nothing.
-        // An earlier version says only of a group whether it runs.
+        // The subscription may have advanced while this node was offline, so the stored leases prove nothing. An earlier version records
+        // whether a subscription is running only for groups.
         var mayHaveRun = cursor.IsRunning || !(cursor.HasStarts || name.IsGroup);
         (cursor.Name, cursor.MarkUntil) = (name, mayHaveRun ? long.MaxValue : cursor.MarkUntil);
         KeepInMemory(cursor, from: null);

@@ -8,7 +8,7 @@ using HyperToken.Overlay.Topics;
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// Chooses the broadcasts of a named subscription: those of its topic or pattern, or without one those for the application.
+/// Selects the broadcasts that match a named subscription's topic or pattern. Without a topic, it selects the application's broadcasts.
 /// </summary>
 internal sealed class MessageFilter(string topic)
 {

@@ -4,13 +4,15 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Log;
 
-/// <summary>Finds its cursor, and from there hands a subscriber the messages that it wants, a bounded number at a time.</summary>
+/// <summary>
+/// A durable subscription. It finds its cursor, and from there delivers the matching messages to a subscriber, a bounded number at a time.
+/// </summary>
 internal sealed class NamedSubscription
 {
-    /// <summary>The longest time that an orderly stop takes. It fits into a phase of Akka.NET's shutdown.</summary>
+    /// <summary>The time-out for a graceful stop. It fits into one phase of Akka.NET's coordinated shutdown.</summary>
     public static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(4.5);
 
-    /// <summary>The part of it in which the subscriber may still confirm.</summary>
+    /// <summary>The part of <see cref="StopLimit"/> in which the subscriber may still confirm.</summary>
     public static readonly TimeSpan DrainLimit = TimeSpan.FromSeconds(3);
 
     private readonly LogContext _context;
@@ -23,7 +25,7 @@ internal sealed class NamedSubscription
     private readonly SubscriberChannel _subscriber;
     private readonly MessageFilter _filter;
 
-    /// <summary>Null until the search has heard enough.</summary>
+    /// <summary>Null until the cursor search has enough responses.</summary>
     private Running? _running;
     private (LogEntry Entry, EnvelopeBody[]? Messages)? _opened;
     private Instant _placeBy;
@@ -57,7 +59,7 @@ internal sealed class NamedSubscription
 
     public bool IsStopping => _stoppedAt != Instant.Never;
 
-    /// <summary>Whether it has stopped, and has saved its cursor or given up.</summary>
+    /// <summary>Whether the subscription has stopped, and has saved its cursor or given up.</summary>
     public bool HasEnded { get; private set; }
 
     public Instant NextDeadline =>
@@ -65,14 +67,14 @@ internal sealed class NamedSubscription
 
     private bool IsDelivering => _subscriber.IsAttached && !IsStopping;
 
-    /// <summary>Sets the subscriber. It gets the unconfirmed messages of the one before, which it replaces.</summary>
+    /// <summary>Sets or replaces the subscriber. The new subscriber receives the unconfirmed messages of the previous one.</summary>
     public void Attach(StartSubscription subscriber)
     {
         (_stoppedAt, _isAnnounced, _isDrained) = (Instant.Never, false, false);
         _subscriber.Attach(subscriber);
     }
 
-    /// <summary>Delivers no more, waits for the open confirmations, and saves the cursor.</summary>
+    /// <summary>Stops delivering, waits for pending confirmations, and saves the cursor.</summary>
     public void Stop()
     {
         (_stoppedAt, _placeBy) = (Instant.Min(_stoppedAt, _context.Now), Instant.Zero);
@@ -149,7 +151,7 @@ internal sealed class NamedSubscription
     }
 
     /// <summary>
-    /// Only a new or a rewound subscription has a start in time. Otherwise positions alone decide, so no clock can skip a message.
+    /// Only a new or a rewound subscription has a start time. Otherwise positions alone decide, so a wrong clock cannot skip a message.
     /// </summary>
     private Running Begin(Cursor? found)
     {
@@ -174,7 +176,9 @@ internal sealed class NamedSubscription
         return new Running(reader, lineage, writer);
     }
 
-    /// <summary>A deletion is void if there is a subscriber: it came too late, or is of an earlier subscription of this name.</summary>
+    /// <summary>
+    /// A deletion is ignored while there is a subscriber: the deletion came too late, or refers to an earlier subscription with this name.
+    /// </summary>
     private void OnOtherCopy(Running running, Cursor other)
     {
         if (!running.Lineage.IsSupersededBy(other) || (other.IsDeleted && _subscriber.IsAttached))
@@ -185,11 +189,11 @@ internal sealed class NamedSubscription
 
         _readers.Close(running.Reader);
 
-        // The latest goes first, or a subscriber could take it when the one before is withdrawn.
+        // Withdraw the latest message first, or the subscriber could take it as soon as its predecessor is withdrawn.
         foreach (var delivery in _window.All.Reverse())
             _subscriber.Skip(delivery);
 
-        // The copy knows nothing of the messages that this life has delivered.
+        // The copy knows nothing of the messages that this run has delivered.
         var marked = other.Clone();
         marked.MarkUntil = long.MaxValue;
         (_running, HasEnded) = other.IsDeleted ? (null, true) : (Begin(marked), false);
@@ -228,7 +232,8 @@ internal sealed class NamedSubscription
         if (_context.Now < writer.NextDeadline)
             return;
 
-        // The first save waits until the start is a position in each stream: the next process will not know its time.
+        // The first save waits until the start time is resolved to a position in each stream, because the next process resumes from
+        // positions alone.
         if (!reader.Place() && _context.Now < _placeBy)
             return;
 
@@ -236,7 +241,7 @@ internal sealed class NamedSubscription
         reader.ReportLostEnds();
         writer.Advance(wantsMore: IsDelivering);
 
-        // A node without file and members has saved its cursor already, and may have a longer lease now.
+        // A node with no file and no other members has saved its cursor already, and may have a longer lease now.
         _hasMore |= writer.IsSaved && IsDelivering && (reader.IsBehind || !_isAnnounced || _subscriber.HasMoreToOffer);
     }
 

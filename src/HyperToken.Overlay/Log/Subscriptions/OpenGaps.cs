@@ -7,14 +7,14 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// Messages that nobody keeps any more, or that this node cannot read. Both numbers are 0 if they are unknown. Objects that were never
-/// broadcast have no numbers: then the first is 0, and the last is their count.
+/// Messages that no peer retains, or that this node cannot read. <c>First</c> and <c>Last</c> are 0 if the range is unknown. Objects that
+/// were never broadcast have no sequence numbers: then <c>First</c> is 0, and <c>Last</c> is their count.
 /// </summary>
 internal sealed record LogGap(PeerId? Publisher, ulong First, ulong Last, bool IsUnreadable = false)
 {
     public static readonly LogGap Unknown = new(Publisher: null, First: 0, Last: 0);
 
-    /// <summary>The message that cannot be read, if it is at hand.</summary>
+    /// <summary>The message that cannot be read, if it is available.</summary>
     public EnvelopeBody? Message { get; init; }
 
     /// <summary>The number of messages, or null if it is unknown.</summary>
@@ -26,8 +26,8 @@ internal sealed record LogGap(PeerId? Publisher, ulong First, ulong Last, bool I
 }
 
 /// <summary>
-/// The gaps that a subscriber may not have heard of. They are saved with the cursor, so that a crash hides none. Nobody confirms a gap: it
-/// counts as heard a moment after the subscriber was told of it and has confirmed all messages that came before it.
+/// The gaps that a subscriber may not have processed yet. They are saved with the cursor, so that a crash hides none. Gaps are not
+/// confirmed. A gap counts as processed shortly after the subscriber has received it and has confirmed all earlier messages.
 /// </summary>
 internal sealed class OpenGaps(LogContext context, DeliveryWindow window)
 {
@@ -37,7 +37,7 @@ internal sealed class OpenGaps(LogContext context, DeliveryWindow window)
 
     public IEnumerable<LogGap> All => _open.Select(each => each.Gap);
 
-    /// <summary>Notes a gap. Beyond the limit, one of unknown extent stands for all further ones.</summary>
+    /// <summary>Adds a gap. Beyond the limit, a single gap of unknown extent represents all further gaps.</summary>
     public void Add(LogGap gap)
     {
         if (_open.Count == LogFrame.MaxGaps)
@@ -48,11 +48,11 @@ internal sealed class OpenGaps(LogContext context, DeliveryWindow window)
 
     public void OnTold(LogGap gap) => _open.Find(each => !each.IsTold && (each.Latest == gap || each.Gap == gap))?.IsTold = true;
 
-    /// <summary>Notes that the subscriber is a new one, which knows of no gap yet.</summary>
+    /// <summary>Marks all gaps as undelivered, because the subscriber is new.</summary>
     public void Reset() => _open.ForEach(open => (open.IsTold, open.ReachedAt) = (false, Instant.Never));
 
-    /// <summary>Forgets the gaps that the subscriber has heard of. Call it only while there is one.</summary>
-    /// <param name="isEnding">Whether the subscription ends in order, and cannot wait a moment.</param>
+    /// <summary>Removes the gaps that the subscriber has processed. Call it only while a subscriber is attached.</summary>
+    /// <param name="isEnding">Whether the subscription is stopping gracefully, and cannot wait for the grace period.</param>
     public void RemoveHeard(bool isEnding)
     {
         if (_open.Count == 0)
@@ -66,7 +66,7 @@ internal sealed class OpenGaps(LogContext context, DeliveryWindow window)
 
     private sealed record OpenGap(LogGap Gap, long MessagesBefore)
     {
-        /// <summary>The last gap that it stands for.</summary>
+        /// <summary>The last gap that this entry represents.</summary>
         public required LogGap Latest { get; init; }
 
         public bool IsTold { get; set; }

@@ -5,7 +5,7 @@ namespace HyperToken.Overlay.Log;
 /// <summary>Writes a track into a cursor, and reads it back.</summary>
 /// <remarks>
 /// The position lies before the oldest message that is open or parked, and ranges say which later ones are done. An earlier version knows
-/// no ranges, so it repeats those messages, and skips none.
+/// no ranges, so it redelivers those messages, and skips none.
 /// </remarks>
 internal static class SavedTrack
 {
@@ -45,12 +45,12 @@ internal static class SavedTrack
 
     /// <param name="track">A track that has not read anything yet.</param>
     /// <param name="saved">Its part of a cursor.</param>
-    /// <param name="hasStart">Whether that says where the subscription began.</param>
+    /// <param name="hasStart">Whether the cursor records where the subscription began.</param>
     public static void Restore(Track track, CursorStream saved, bool hasStart)
     {
         track.Seek(new Position(saved.Read, saved.Skipped));
 
-        // An earlier version does not say where it began, so it may have skipped everything up to its position.
+        // An earlier version does not record where the subscription began, so it may have skipped everything up to its position.
         (track.Start, track.AwaitsEnd) = (hasStart ? saved.Start : track.Position.Next - 1, saved.AwaitsEnd);
         (track.Done, track.Unreadable) = (DoneOf(saved), RangeSet.Of(saved.Unreadable));
         track.Lease.Use(saved.Lease);
@@ -67,7 +67,7 @@ internal static class SavedTrack
             track.Seek(new Position(track.Unreadable.First - 1, Skipped: 0));
     }
 
-    /// <summary>Returns the messages beyond the position that the subscription needs no more.</summary>
+    /// <summary>Returns the messages beyond the position that the subscription has finished with.</summary>
     public static RangeSet DoneOf(CursorStream saved)
     {
         var done = RangeSet.Of(saved.Done);

@@ -4,8 +4,8 @@ using HyperToken.Overlay.Wiring;
 namespace HyperToken.Overlay.Log;
 
 /// <summary>
-/// Offers one subscription's messages and gaps to its present subscriber, and notes what becomes of them. The next subscriber gets those
-/// that the one before has given back.
+/// Offers one subscription's messages and gaps to its current subscriber, and records the outcomes. The next subscriber receives the
+/// messages that the previous one handed back.
 /// </summary>
 internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key, DeliveryWindow window)
 {
@@ -27,14 +27,14 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
 
     public bool IsAttached => _subscriber is not null;
 
-    /// <summary>Whether messages that have come back wait for a longer lease.</summary>
+    /// <summary>Whether returned messages are waiting for a longer lease.</summary>
     public bool HasMoreToOffer => _toOffer.Count > 0;
 
     public bool IsStalled => window.IsFullOfParked
         || (window.FailingCount > 0 && (window.Open.Count > window.FailingCount || !window.HasRoom)
             && context.Now - _movedAt >= StalledAfter);
 
-    /// <summary>Returns the oldest open message if its subscriber has had it for two time-outs, and has said nothing of it.</summary>
+    /// <summary>Returns the oldest open message if its subscriber has had it for two time-outs without reporting an outcome.</summary>
     public StuckMessage? FindStuck()
     {
         if (_subscriber is null || window.Open.FirstOrDefault() is not { IsOut: true } oldest)
@@ -69,7 +69,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
             context.Signal(signal.For(key, _subscriber.Subscriber));
     }
 
-    /// <summary>Offers a message that was just read, unless it was parked in an earlier life.</summary>
+    /// <summary>Offers a message that was just read, unless it was parked in an earlier run.</summary>
     public void Deliver(Delivery delivery)
     {
         var (track, number) = (delivery.Track, delivery.Message.Sequence);
@@ -83,7 +83,8 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     }
 
     /// <summary>
-    /// Offers the messages that have come back. Returns false while one of them is not out yet: no later one may overtake it.
+    /// Redelivers the returned messages. Returns false while any of them still awaits redelivery, because later messages must not overtake
+    /// it.
     /// </summary>
     public bool TryOfferAgain()
     {
@@ -98,7 +99,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
             if (window.Find(next.Number) is not { IsOut: false, IsParked: false })
                 continue;
 
-            // The lease was given back while there was no subscriber.
+            // The lease was released while there was no subscriber.
             if (next.Message.Sequence > next.Track.Lease.Granted)
                 return false;
 
@@ -122,7 +123,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         switch (outcome.Kind)
         {
             case OutcomeKind.Confirmed:
-                // A late confirmation may come from an earlier subscriber, while the present one has the message too.
+                // A late confirmation may come from an earlier subscriber, while the current one has the message too.
                 Remove(delivery, isWithdrawn: delivery.Offers > 1);
                 break;
             case OutcomeKind.Parked when key.IsTransient:
@@ -140,14 +141,14 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
         }
     }
 
-    /// <summary>Passes over a message as if it were confirmed.</summary>
+    /// <summary>Skips a message as if it were confirmed.</summary>
     public void Skip(Delivery delivery)
     {
         delivery.Track.Lease.Use(delivery.Message.Sequence);
         Remove(delivery, isWithdrawn: true);
     }
 
-    /// <summary>Gives a parked message new attempts, or ends the pause of one that has failed.</summary>
+    /// <summary>Redelivers a parked message with a new attempt count, or ends the retry delay of a failed message.</summary>
     public void Retry(Delivery delivery)
     {
         if (delivery.Failure is not { } failure)
@@ -223,9 +224,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
             $"{kind} {key}", $"Message {stamp} of subscription {key} has failed in attempt {attempts}, and {news}. {outcome.Cause}");
     }
 
-    /// <summary>
-    /// The subscription goes on, because the message would hold up all later ones. The next process may be able to read it.
-    /// </summary>
+    /// <summary>Skips the message, because it would block all later ones. The next process may be able to read it.</summary>
     private void OnUnreadable(Delivery delivery)
     {
         var (message, unreadable) = (delivery.Message, delivery.Track.Unreadable);
@@ -238,7 +237,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
                 $"too many unreadable {key}", $"Subscription {key} has too many unreadable messages, and will not offer the oldest again.");
         }
 
-        // A named subscriber has put the gap in the place of the message itself.
+        // A named subscriber has already delivered a gap in place of the message.
         var gap = new LogGap(message.Origin, message.Sequence, message.Sequence, IsUnreadable: true) { Message = message };
         GapCount++;
         Gaps.Add(gap);

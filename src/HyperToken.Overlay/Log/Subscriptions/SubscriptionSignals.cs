@@ -8,17 +8,17 @@ namespace HyperToken.Overlay.Log;
 /// <param name="Key">Its name.</param>
 /// <param name="Subscriber">The subscriber, or none for a group.</param>
 /// <param name="At">The time of the request, by the peer's clock.</param>
-/// <param name="Ago">How long before that time it begins if it has no cursor.</param>
+/// <param name="Ago">How long before that time the subscription starts if it has no cursor.</param>
 internal sealed record StartSubscription(SubscriptionKey Key, HostRef Subscriber, Instant At, TimeSpan Ago) : NodeSignal
 {
     /// <inheritdoc cref="DeliveryWindow.Size"/>
     public required int Window { get; init; }
 
-    /// <summary>The time that the subscriber allows itself for a message, if it has said so.</summary>
+    /// <summary>The subscriber's own time-out for a message, if it has one.</summary>
     public TimeSpan? Timeout { get; init; }
 }
 
-/// <summary>Ends subscriptions in order, and then answers the caller.</summary>
+/// <summary>Stops subscriptions gracefully, and then replies to the caller.</summary>
 /// <param name="Key">The subscription, or null for all but those of groups.</param>
 internal sealed record StopSubscriptions(SubscriptionKey? Key) : NodeRequest
 {
@@ -26,32 +26,32 @@ internal sealed record StopSubscriptions(SubscriptionKey? Key) : NodeRequest
     public HostRef Subscriber { get; init; }
 }
 
-/// <summary>The subscription goes on without a subscriber.</summary>
+/// <summary>The subscription continues without a subscriber.</summary>
 internal sealed record SubscriberStopped(HostRef Subscriber) : NodeSignal;
 
-/// <summary>Says what has become of a <see cref="MessageDelivered"/>.</summary>
+/// <summary>Reports the outcome of a <see cref="MessageDelivered"/>.</summary>
 internal sealed record DeliverySettled(SubscriptionKey Key, long Delivery, Outcome Outcome) : NodeSignal;
 
-/// <summary>The subscriber, or a member of the group, has been told of a <see cref="GapFound"/>.</summary>
+/// <summary>The subscriber, or a member of the group, has received a <see cref="GapFound"/>.</summary>
 internal sealed record GapHeard(SubscriptionKey Key, LogGap Gap) : NodeSignal;
 
-/// <summary>Tells the operator where a subscription or a group begins on this node.</summary>
+/// <summary>Reports to the operator where a subscription or a group begins on this node.</summary>
 internal sealed record CursorSought(SubscriptionKey Key, SubscriptionOrigin Origin) : NodeSignal;
 
 internal enum SubscriptionOrigin
 {
     Cursor,
 
-    /// <summary>There is no cursor, and a node that would know of one has said so.</summary>
+    /// <summary>There is no cursor, according to a node that would know of one.</summary>
     New,
 
-    /// <summary>There is no cursor, but no node remembers enough to tell a first start from a lost cursor.</summary>
+    /// <summary>There is no cursor, but no node remembers enough to distinguish a first start from a lost cursor.</summary>
     NewOrLost,
 
-    /// <summary>It had begun anew, and its earlier cursor has turned up since.</summary>
+    /// <summary>The subscription had started afresh, and its earlier cursor has been found since.</summary>
     LateCursor,
 
-    /// <summary>An operator has moved its cursor to a time.</summary>
+    /// <summary>An operator has moved the cursor to a point in time.</summary>
     Rewound,
 }
 
@@ -73,11 +73,11 @@ internal abstract record SubscriberSignal : NodeSignal
 /// <summary>The cursor is saved, so the subscription survives a crash from now on.</summary>
 internal sealed record SubscriptionBegun : SubscriberSignal
 {
-    /// <summary>Whether it goes on from an earlier cursor, so that the start in its request does not count.</summary>
+    /// <summary>Whether the subscription resumes from an earlier cursor, and so ignores the requested start.</summary>
     public bool HadCursor { get; init; }
 }
 
-/// <param name="Delivery">Names the delivery in <see cref="DeliverySettled"/>. A redelivery has the same number.</param>
+/// <param name="Delivery">Identifies the delivery in <see cref="DeliverySettled"/>. A redelivery has the same number.</param>
 /// <param name="Message">The message.</param>
 /// <param name="MayBeRepeated">Whether the subscription may have delivered it before.</param>
 internal sealed record MessageDelivered(long Delivery, EnvelopeBody Message, bool MayBeRepeated) : SubscriberSignal
@@ -100,8 +100,10 @@ internal sealed record DeliveryHurried(long Delivery) : SubscriberSignal;
 
 internal sealed record GapFound(LogGap Gap) : SubscriberSignal;
 
-/// <summary>The subscription waits for open confirmations, so the subscriber should begin nothing new.</summary>
+/// <summary>The subscription waits for pending confirmations, so the subscriber should take no new messages.</summary>
 internal sealed record SubscriptionStopping : SubscriberSignal;
 
-/// <summary>Nothing more will come, and the subscriber has to give back all that it has. A refusal says why it could not begin.</summary>
+/// <summary>
+/// No more messages follow, and the subscriber must hand back all that it holds. A refusal says why the subscription could not start.
+/// </summary>
 internal sealed record SubscriptionEnded(string? Refusal = null) : SubscriberSignal;

@@ -11,21 +11,21 @@ namespace HyperToken.Overlay.Topics;
 internal sealed class GroupDispatcher(
     TopicContext context, IRouterOutput output, Registry registry, RegistryExchange exchange, GroupTasks tasks, SubscriptionKey key)
 {
-    /// <summary>The pause after a subscription that the log has refused or ended by itself.</summary>
+    /// <summary>The delay before a retry, after the log has rejected or ended the subscription.</summary>
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// How long after a dispatcher's last packet another node may take over without its word. It covers two probes of an idle session, and
-    /// the leases that the dispatcher has granted since.
+    /// How long after a dispatcher's last packet another node may take over without a hand-over. It covers two probes of an idle session,
+    /// and the leases that the dispatcher has granted since.
     /// </summary>
     private static readonly TimeSpan TakeOverAfter = 2 * GroupTasks.LeaseTime;
 
     private readonly Instant _joinedAt = context.Now;
 
-    /// <summary>This node's members that tell the keys of the messages. While there is one, the group keeps their order.</summary>
+    /// <summary>The local members that supply ordering keys. While there is such a member, the group keeps the order per key.</summary>
     private readonly Dictionary<Registration, HostRef> _ordering = [];
 
-    /// <summary>The one of them with which the subscription has begun, or none.</summary>
+    /// <summary>The member whose key function the running subscription uses, or none.</summary>
     private HostRef _orderedBy;
     private TimeSpan _ago;
     private Phase _phase;
@@ -52,14 +52,15 @@ internal sealed class GroupDispatcher(
 
     private bool IsStopping => _phase == Phase.Stopping;
 
-    /// <summary>Whether any input may let it take its next step.</summary>
+    /// <summary>Whether the dispatcher is in transition, so that any input may allow its next step.</summary>
     public bool IsChanging => _phase is Phase.Claiming or Phase.Stopped || (_phase == Phase.Following && _retryAt > Instant.Zero);
 
     public IEnumerable<Listener> Members => registry.Like(RegistrationKind.Member, key.Topic, key.Name);
 
     /// <summary>
-    /// The time until which no other node can have taken the group over. That is what a dispatcher cannot know after a pause or across a
-    /// cut, so it then marks what it hands out. Outside a cluster, only the end of a session lets another node take over.
+    /// The time until which no other node can have taken over the group. After a process pause or in a partition this time may have passed,
+    /// and the dispatcher then marks its messages as possible duplicates. Outside a cluster, only the end of a session lets another node
+    /// take over.
     /// </summary>
     public Instant SoleUntil =>
         Members.Select(member => member.Node.Session?.ReachedAt ?? Instant.Never).DefaultIfEmpty(Instant.Never).Min()
@@ -79,7 +80,7 @@ internal sealed class GroupDispatcher(
             _ordering[member] = request.Subscriber;
     }
 
-    /// <summary>Takes a signal of the group's subscription.</summary>
+    /// <summary>Handles a signal from the group's subscription.</summary>
     public void Handle(SubscriberSignal signal)
     {
         switch (signal)
@@ -130,7 +131,7 @@ internal sealed class GroupDispatcher(
                     new LogRequest(new StartSubscription(Key, HostRef.None, _joinedAt, _ago) { Window = DeliveryWindow.MaxOpen }));
                 break;
 
-            // The messages that wait have keys or have none, so a change of the order takes a new start.
+            // Keys are assigned when messages are queued, so switching ordering on or off needs a restart of the subscription.
             case Phase.Starting or Phase.Running when !IsOldest || HasOtherOrder:
                 _phase = Phase.Stopping;
                 Jobs!.Stop();
@@ -142,8 +143,8 @@ internal sealed class GroupDispatcher(
     }
 
     /// <summary>
-    /// A node with a member may have made a claim that is still on its way, so even a silent one has to answer. So does a node of the
-    /// cluster that has never answered, because it may have a member.
+    /// Every node with a group member must respond, even a silent node, because its claim may still be in flight. So must a cluster node
+    /// that has never responded, because it may have a group member.
     /// </summary>
     private bool IsUncontested() =>
         exchange.IsSynced(_claimSync)

@@ -5,15 +5,17 @@ using HyperToken.Overlay.Log;
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>
-/// The messages of a group that this node dispatches. Each waits here until its pause is over, the earlier ones with its key are done, and
-/// a member that can read it has room.
+/// The messages of a group that this node dispatches. Each waits here until its retry delay is over, the earlier messages with its key are
+/// done, and a member that can read it has capacity.
 /// </summary>
 internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDispatcher group)
 {
     private readonly JobQueue<GroupJob> _queue = new();
     private readonly Dictionary<long, GroupJob> _byDelivery = [];
 
-    /// <summary>The jobs that are ready, but that no member with room can read. They are apart, so that they hold up no others.</summary>
+    /// <summary>
+    /// The ready jobs that no member with capacity can read. They are kept separately, so that they do not block other jobs.
+    /// </summary>
     private readonly List<GroupJob> _unreadable = [];
     private readonly ConditionalWeakTable<Listener, MemberLoad> _loads = [];
     private bool _isStopping;
@@ -23,7 +25,7 @@ internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDis
     /// <summary>Whether the messages have keys.</summary>
     public bool IsOrdered { get; init; }
 
-    /// <summary>Whether a member may still read one of the messages as unmarked.</summary>
+    /// <summary>Whether a member may still hold one of the messages without the duplicate mark.</summary>
     public bool HasAssignments => _byDelivery.Values.Any(job => job.Assignments.Count > 0);
 
     public MemberLoad LoadOf(Listener member) => _loads.GetOrCreateValue(member);
@@ -38,7 +40,7 @@ internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDis
             NotBefore = delivered.Pause > TimeSpan.Zero ? context.Now + delivered.Pause : Instant.Zero,
         };
 
-        // A parked message is back for new attempts.
+        // If the delivery is known, a parked message is being retried.
         Withdraw(delivered.Delivery);
         _queue.Add(_byDelivery[delivered.Delivery] = job);
         if (_isStopping)
@@ -57,7 +59,7 @@ internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDis
             _queue.Hurry(job);
     }
 
-    /// <summary>Gives back all messages that no member has, so that the subscription can end soon.</summary>
+    /// <summary>Hands back all unassigned messages, so that the subscription can end soon.</summary>
     public void Stop()
     {
         _isStopping = true;
@@ -65,14 +67,14 @@ internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDis
             Settle(job, job.IsMarked ? Outcome.Abandoned : Outcome.Returned);
     }
 
-    /// <summary>Takes back all messages, because the subscription has ended.</summary>
+    /// <summary>Revokes all messages, because the subscription has ended.</summary>
     public void Close()
     {
         foreach (var job in _byDelivery.Values.Where(each => !each.IsOver).ToArray())
             End(job);
     }
 
-    /// <summary>Notes what a member has made of a job. It has the job no longer.</summary>
+    /// <summary>Records the outcome of a job that a member has stopped working on.</summary>
     public void OnOutcome(GroupJob job, Listener member, Outcome outcome)
     {
         if (job.IsOver)
@@ -92,7 +94,7 @@ internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDis
             _queue.PutBack(job, outcome.Kind == OutcomeKind.Failed ? context.Now + outcome.Pause : Instant.Zero);
     }
 
-    /// <summary>Forgets a job that is over, once no member has it any more.</summary>
+    /// <summary>Removes a finished job once no member holds it.</summary>
     public void Release(GroupJob job)
     {
         if (job is { IsOver: true, Assignments.Count: 0 } && _byDelivery.GetValueOrDefault(job.Delivered.Delivery) == job)
@@ -118,7 +120,7 @@ internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDis
     private bool HasRoom(Listener member) =>
         LoadOf(member) is var load && load.Open < (member.Node.HasWorkers ? load.Room ?? 1 : context.Log.SubscriberWindow);
 
-    /// <summary>Returns false if the job has to wait. During a rolling update, a member that can read it may yet turn up.</summary>
+    /// <summary>Returns false if the job has to wait. During a rolling update, a member that can read it may yet join.</summary>
     private bool TryHandOut(GroupJob job, Listener[] members)
     {
         if (Choose(job, members) is { } member)
@@ -132,7 +134,7 @@ internal sealed class GroupJobs(TopicContext context, GroupTasks tasks, GroupDis
         return true;
     }
 
-    /// <summary>A member that has just failed at a job may have trouble of its own, so others come first.</summary>
+    /// <summary>A member that has just failed at a job may have trouble of its own, so other members are preferred.</summary>
     private Listener? Choose(GroupJob job, Listener[] members)
     {
         (Listener? Member, (bool, int, long) Rank) best = default;
@@ -179,12 +181,12 @@ internal sealed class GroupJob(GroupJobs owner, MessageDelivered delivered, Inst
 
     public int Failures { get; set; }
 
-    /// <summary>The member that has failed at it last.</summary>
+    /// <summary>The member on which the job last failed.</summary>
     public Listener? FailedOn { get; set; }
 
     public HashSet<TopicNode>? UnreadableOn { get; set; }
 
-    /// <summary>The members that have it, or that may still confirm it.</summary>
+    /// <summary>The assignments to members that hold the job or may still confirm it.</summary>
     public List<Assignment> Assignments { get; } = [];
 
     public bool IsWithMember => Assignments.Exists(each => each.State != AssignmentState.TakenBack);
@@ -199,7 +201,7 @@ internal sealed class MemberLoad
     /// <summary>The number of its tasks without a result.</summary>
     public int Open { get; set; }
 
-    /// <summary>How many it wants, or null until it has said so.</summary>
+    /// <summary>The number of tasks that the member can hold, or null until it has reported one.</summary>
     public int? Room { get; set; }
 
     public (ulong Number, Instant At)? LastConfirmed { get; set; }

@@ -5,24 +5,24 @@ using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Topics;
 
-/// <summary>
-/// Hands dispatchers' messages to the members of groups on this node, keeps their leases, and reports what has become of each.
-/// </summary>
+/// <summary>Delivers dispatchers' messages to the local group members, tracks the leases, and reports each outcome.</summary>
 internal sealed class GroupMembers(TopicContext context, IRouterOutput output, SessionTable sessions, Registry registry)
 {
     private readonly Dictionary<(TopicNode Dispatcher, ulong Number), OpenTask> _open = [];
     private readonly Dictionary<Registration, (int Room, TopicNode? Dispatcher)> _rooms = [];
 
-    /// <summary>The results that wait, because their dispatcher would hand the message out again at once.</summary>
+    /// <summary>The results that are delayed, because their dispatcher would redeliver the message immediately.</summary>
     private readonly PriorityQueue<(OpenTask Task, Outcome Outcome), Instant> _delayed = new();
     private Instant _expireAt;
 
-    /// <summary>The messages that members have and have not confirmed, unless their dispatcher has taken them back.</summary>
+    /// <summary>The messages that members have and have not confirmed, unless their dispatcher has revoked them.</summary>
     public IEnumerable<OpenTask> Open => _open.Values.Where(task => !IsExpired(task));
 
-    /// <param name="dispatcher">The node that has sent it.</param>
+    /// <param name="dispatcher">The node that sent the task.</param>
     /// <param name="task">The task.</param>
-    /// <param name="message">Its message, or null if that is malformed. Then it counts as confirmed, or it would hold up the group for ever.</param>
+    /// <param name="message">
+    /// The task's message, or null if it is malformed. A malformed message counts as confirmed, or it would block the group indefinitely.
+    /// </param>
     public void OnTask(TopicNode dispatcher, GroupTask task, TopicMessage? message)
     {
         ForgetExpired();
@@ -48,7 +48,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
         output.Deliver(task.Id == 0 ? message : message with { Stamp = new ObjectStamp(task.Id, new Instant(task.PublishedAt)) }, open);
     }
 
-    /// <summary>Tells the dispatcher that has sent a member's last task how many the member wants.</summary>
+    /// <summary>Reports a member's capacity to the dispatcher that sent the member's last task.</summary>
     public void OnRoom(Registration member, int room)
     {
         if (!_rooms.TryGetValue(member, out var known))
@@ -99,7 +99,10 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
         }
     }
 
-    /// <summary>Marks a message, and then tells its dispatcher that another member may get it. A later confirmation still counts.</summary>
+    /// <summary>
+    /// Marks a message as a possible duplicate, and then notifies its dispatcher that another member may get it. A later confirmation still
+    /// counts.
+    /// </summary>
     public void OnRevoked(TopicNode dispatcher, ulong number)
     {
         if (!_open.Remove((dispatcher, number), out var task))
@@ -110,14 +113,16 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
         sessions.Send(dispatcher, new SessionItem { Result = new GroupTaskResult { Number = number, IsRevoked = true } });
     }
 
-    /// <summary>Marks the messages of a dispatcher whose session has ended, because the next one hands them out again.</summary>
+    /// <summary>
+    /// Marks a dispatcher's messages as possible duplicates when its session ends, because the next dispatcher redelivers them.
+    /// </summary>
     public void OnGone(TopicNode dispatcher)
     {
         foreach (var task in _open.Values.Where(each => each.Dispatcher == dispatcher))
             GiveBack(task);
     }
 
-    /// <summary>Gives back the messages of a member that has stopped or left.</summary>
+    /// <summary>Hands back the messages of a member that has stopped or left.</summary>
     public void OnStopped(Registration member)
     {
         _rooms.Remove(member);
@@ -131,7 +136,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
         output.Withdraw(task);
     }
 
-    /// <summary>A released dispatcher takes a message back without a word, after this time.</summary>
+    /// <summary>A dispatcher of an earlier version silently revokes a message after the confirmation time-out.</summary>
     private bool IsExpired(OpenTask task) => !task.HasLease && context.Now - task.At >= context.Log.ConfirmTimeout;
 
     private void ForgetExpired()
@@ -177,15 +182,18 @@ internal sealed class OpenTask(TopicNode dispatcher, ulong number, Registration 
     /// <inheritdoc cref="Job.IsOrdered"/>
     public bool IsOrdered { get; init; }
 
-    /// <summary>The subscriber that has got it.</summary>
+    /// <summary>The subscriber that received the message.</summary>
     public HostRef Subscriber { get; set; }
 
-    /// <summary>Whether its dispatcher grants leases. A released one does not.</summary>
+    /// <summary>Whether its dispatcher grants leases. An earlier version does not.</summary>
     public bool HasLease { get; init; }
 
     public bool IsReported { get; set; }
 
-    /// <summary>The end of the lease: no other member gets the message before this time. Zero means that it is marked for good.</summary>
+    /// <summary>
+    /// The end of the lease: no other member gets the message before this time. Zero means that the message is permanently marked as a
+    /// possible duplicate.
+    /// </summary>
     public Instant UnmarkedUntil
     {
         get;
@@ -205,14 +213,16 @@ internal sealed class OpenTask(TopicNode dispatcher, ulong number, Registration 
     {
         IsShared = true,
 
-        // An earlier version would hand a message that comes back to the same member again.
+        // An earlier version would hand a returned message to the same member again.
         MayMove = dispatcher.HasWorkers,
         IsOrdered = IsOrdered,
         Failures = Failures,
     };
 }
 
-/// <summary>A member's copy of <see cref="OpenTask.UnmarkedUntil"/>. It has a revocation before the dispatcher gets the answer.</summary>
+/// <summary>
+/// A member's copy of <see cref="OpenTask.UnmarkedUntil"/>. A revocation reaches this copy before the dispatcher gets the response.
+/// </summary>
 internal interface ILeaseCopy
 {
     void Update(Instant unmarkedUntil);

@@ -5,18 +5,18 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>
-/// Sends the messages of the groups that this node dispatches to the members that were chosen, and takes a message back if its member's
-/// node falls silent. The next member gets it with a mark, unless the first has never seen it.
+/// Sends the messages of the groups that this node dispatches to the chosen members, and revokes a message if the member's node falls
+/// silent. The next member receives the message marked as a possible duplicate, unless the first member never saw it.
 /// </summary>
 /// <remarks>
-/// An unmarked message comes with a lease, after which the member's node marks it by itself. The dispatcher renews the lease while it hears
-/// that node. It gives the message to another member only when the first has confirmed the revocation, or the lease has run out.
+/// An unmarked message comes with a lease, after which the member's node marks it by itself. The dispatcher renews the lease while that
+/// node responds. It gives the message to another member only when the first member has confirmed the revocation, or the lease has expired.
 /// </remarks>
 internal sealed class GroupTasks(TopicContext context, SessionTable sessions)
 {
     public static readonly TimeSpan LeaseTime = TimeSpan.FromSeconds(5);
 
-    /// <summary>The most attempts at one message whose late confirmation still counts.</summary>
+    /// <summary>The maximum number of attempts at one message whose late confirmation still counts.</summary>
     private const int MaxAssignments = 16;
 
     private static readonly TimeSpan RenewInterval = TimeSpan.FromSeconds(1);
@@ -59,7 +59,7 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions)
         sessions.Send(member.Node, new SessionItem { Task = task });
     }
 
-    /// <summary>Withdraws the copies of a job that is over.</summary>
+    /// <summary>Revokes all assignments of a finished job.</summary>
     public void TakeBack(GroupJob job)
     {
         for (var i = job.Assignments.Count - 1; i >= 0; i--)
@@ -90,7 +90,7 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions)
             job.Owner.OnOutcome(job, assignment.Member, outcome);
     }
 
-    /// <param name="hasChanged">Whether a member has come or gone since the last call.</param>
+    /// <param name="hasChanged">Whether a member has joined or left since the last call.</param>
     public void TakeBackLate(bool hasChanged)
     {
         if (!hasChanged && context.Now < _checkAt)
@@ -105,13 +105,16 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions)
             Renew(ofNode.Key.Node, ofNode.Key.Group, ofNode);
     }
 
-    /// <summary>A member with a worker reports its own time-outs. One of an earlier version has the message in its mailbox.</summary>
+    /// <summary>
+    /// A member with a worker reports its own time-outs. A member of an earlier version only has a mailbox, so the dispatcher applies the
+    /// time-out.
+    /// </summary>
     private Instant DueAt(Assignment assignment)
     {
         if (assignment.Member.Node.HasWorkers)
             return Instant.Never;
 
-        // The time that a message waits there, behind others that its member works off, does not count.
+        // Time spent in the mailbox, while the member handles earlier messages, does not count.
         if (assignment.Job.Owner.LoadOf(assignment.Member).LastConfirmed is var (earlier, at) && earlier < assignment.Number)
             assignment.Since = Instant.Max(assignment.Since, at);
 
@@ -142,7 +145,7 @@ internal sealed class GroupTasks(TopicContext context, SessionTable sessions)
             CheckBy(assignment.State == AssignmentState.Open ? dueAt : assignment.LeaseUntil);
     }
 
-    /// <summary>A node that has stopped answering gets no more time, so that others need not wait long for its messages.</summary>
+    /// <summary>The leases of an unresponsive node are not renewed, so that other members can soon take over its messages.</summary>
     private void Renew(TopicNode node, GroupDispatcher group, IEnumerable<Assignment> assignments)
     {
         var until = LeaseEndOf(group);
@@ -189,7 +192,7 @@ internal sealed class Assignment(ulong number, GroupJob job, Listener member)
 
     public Instant Since { get; set; }
 
-    /// <summary>Zero if the member cannot read the message as unmarked.</summary>
+    /// <summary>Zero if the member already sees the message as a possible duplicate.</summary>
     public Instant LeaseUntil { get; set; }
 }
 
@@ -197,7 +200,7 @@ internal enum AssignmentState
 {
     Open,
 
-    /// <summary>The member may still read the message as unmarked.</summary>
+    /// <summary>The member may not have marked the message as a possible duplicate yet.</summary>
     Revoking,
 
     /// <summary>The message may go to another member. The assignment stays, because a late confirmation counts too.</summary>

@@ -3,7 +3,7 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Topics;
 
-/// <summary>Writes and reads an <see cref="Outcome"/> on its way from a member to the dispatcher.</summary>
+/// <summary>Encodes and decodes an <see cref="Outcome"/> on its way from a member to the dispatcher.</summary>
 internal static class TaskResults
 {
     public static GroupTaskResult Of(ulong number, Outcome outcome) => new()

@@ -8,7 +8,7 @@ namespace HyperToken.Overlay.Topics;
 /// </summary>
 internal sealed class BroadcastReceiver
 {
-    /// <summary>Longer than a peer needs to fetch what it has missed while it was cut off.</summary>
+    /// <summary>Longer than a peer needs to fetch what it has missed while it was partitioned.</summary>
     private static readonly TimeSpan OrderTimeout = TimeSpan.FromSeconds(15);
 
     /// <summary>Longer than a node needs to join, and to fetch what it has missed meanwhile.</summary>
@@ -24,7 +24,7 @@ internal sealed class BroadcastReceiver
     {
         (_context, _subscribers, _output) = (context, subscribers, output);
 
-        // A peer that catches up fetches messages from before its time. Subscribers get them then, even if later ones were faster.
+        // A peer that catches up fetches messages from before its start. Subscribers receive them even if later messages arrived first.
         _inbox = new TopicInbox(OrderTimeout, newUntil: context.Peer.Broadcast.CatchUp ? Instant.Zero : context.Now + NewFor)
         {
             StartedAt = context.Now,
@@ -35,7 +35,7 @@ internal sealed class BroadcastReceiver
 
     public Instant NextDeadline => _inbox.NextDeadline;
 
-    /// <summary>Takes a broadcast, and the object in it if that is for subscribers.</summary>
+    /// <summary>Handles a broadcast. The message is null if the broadcast has no object for subscribers.</summary>
     public void Hear(EnvelopeBody broadcast, TopicMessage? message)
     {
         // Serializers may hand out the content itself, so the subscribers that get it in order need a copy.
@@ -52,7 +52,7 @@ internal sealed class BroadcastReceiver
     }
 
     /// <summary>
-    /// Gives a new subscriber the earlier objects. It gets the later ones as all others do, so none is missing or comes twice.
+    /// Replays recent objects to a new subscriber. Later objects reach it in the usual way, so none is missed or duplicated.
     /// </summary>
     public void Replay(IReadOnlyList<EnvelopeBody> recent, AddSubscriber request)
     {

@@ -4,7 +4,9 @@ using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Topics;
 
-/// <summary>The subscribers of this node. It finds the receivers of an object, and tells the router how many listen to what.</summary>
+/// <summary>
+/// The subscribers of this node. It finds the receivers of an object, and reports the subscriber count of each registration to the router.
+/// </summary>
 internal sealed class LocalSubscribers(TopicRouter router)
 {
     private readonly Dictionary<Registration, Audience> _audiences = [];
@@ -19,7 +21,7 @@ internal sealed class LocalSubscribers(TopicRouter router)
     private ulong _lastMember;
     private int _atOnce;
 
-    /// <summary>Whether anybody wants objects without waiting for earlier ones.</summary>
+    /// <summary>Whether any subscriber wants objects without waiting for earlier ones.</summary>
     public bool IsWantedAtOnce => _atOnce > 0;
 
     /// <summary>Every member of a group.</summary>
@@ -67,7 +69,7 @@ internal sealed class LocalSubscribers(TopicRouter router)
         return registration;
     }
 
-    /// <summary>Removes a subscriber that has stopped. Other members get what it has not confirmed.</summary>
+    /// <summary>Removes a subscriber that has stopped. Other members get its unconfirmed messages.</summary>
     public void RemoveStopped(HostRef subscriber)
     {
         foreach (var registration in _bySubscriber.GetValueOrDefault(subscriber)?.ToArray() ?? [])
@@ -79,10 +81,12 @@ internal sealed class LocalSubscribers(TopicRouter router)
     }
 
     /// <summary>
-    /// Returns the subscribers of a topic, each once however many of its patterns match. The next search overwrites them.
+    /// Returns the subscribers of a topic, each once however many of its patterns match. The next search overwrites the result.
     /// </summary>
     /// <param name="topic">The topic.</param>
-    /// <param name="isAtOnce">Chooses those that want objects at once, or those that want them in order. Null chooses both.</param>
+    /// <param name="isAtOnce">
+    /// True selects the subscribers that want objects immediately, false those that want them in order, and null both.
+    /// </param>
     public ReadOnlySpan<HostRef> Of(string topic, bool? isAtOnce)
     {
         if (_lastSearch == (topic, isAtOnce))
@@ -111,7 +115,9 @@ internal sealed class LocalSubscribers(TopicRouter router)
         return CollectionsMarshal.AsSpan(_found);
     }
 
-    /// <summary>Returns all subscribers under a registration, or each in turn. The next search overwrites them.</summary>
+    /// <summary>
+    /// Returns all subscribers under a registration, or one of them by round robin. The next search overwrites the result.
+    /// </summary>
     public ReadOnlySpan<HostRef> Under(Registration registration, bool isForAll)
     {
         _lastSearch = null;
@@ -125,14 +131,14 @@ internal sealed class LocalSubscribers(TopicRouter router)
         return CollectionsMarshal.AsSpan(_found);
     }
 
-    /// <summary>A named subscription counts once, although its next subscriber comes before the last one goes.</summary>
+    /// <summary>A named subscription counts once, even while its old and new subscribers overlap.</summary>
     private void Register(Registration registration, Audience audience)
     {
         _lastSearch = null;
         router.Register(registration, Math.Min(audience.Subscribers.Count, registration.Kind == RegistrationKind.Named ? 1 : int.MaxValue));
     }
 
-    /// <summary>Callers do not know the number that a member of a group has.</summary>
+    /// <summary>Callers do not know a group member's number, so the search ignores it.</summary>
     private Registration? Find(Registration wanted, HostRef subscriber) => _bySubscriber.GetValueOrDefault(subscriber) switch
     {
         { } own when own.Contains(wanted) => wanted,

@@ -13,11 +13,11 @@ internal sealed class OpenRequests(TopicContext context, TopicRouter router, ITo
         /// <summary>A new member waits until its group has begun.</summary>
         AwaitGroup,
 
-        /// <summary>A listing waits until the router has heard the other nodes.</summary>
+        /// <summary>A listing waits until the router has the registrations of the other nodes.</summary>
         AwaitListeners,
 
         /// <summary>
-        /// The last step of both, and the only one of a new subscriber: all nodes confirm that they know each other's changes.
+        /// All nodes confirm that they know each other's changes. This follows both steps above, and is the only step for a new subscriber.
         /// </summary>
         AwaitSync,
 

@@ -4,8 +4,8 @@ using HyperToken.Overlay.Wiring;
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>
-/// The order in which a node leaves. First its groups move to other nodes. Later it sends the objects that still wait, syncs, waits for
-/// the acknowledgements, and says goodbye. At its deadline it skips whatever is left of the waiting.
+/// Runs the graceful shutdown of a node's topics. First the node's groups move to other nodes. Then the node sends its pending objects,
+/// syncs, waits for acknowledgements, and closes its sessions. At the deadline it skips any remaining wait.
 /// </summary>
 internal sealed class TopicDeparture(TopicContext context, TopicRouter router)
 {
@@ -20,7 +20,7 @@ internal sealed class TopicDeparture(TopicContext context, TopicRouter router)
         Staying,
         SendingObjects,
 
-        /// <summary>The sync brings the subscriptions that this node has not heard of yet, so that they get its last objects too.</summary>
+        /// <summary>The sync fetches the subscriptions that this node does not know yet, so that they get its last objects too.</summary>
         Syncing,
         AwaitingAcknowledgements,
         Left,

@@ -5,7 +5,7 @@ using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Overlay.Topics;
 
-/// <summary>The peer's links and its cluster, as the topics know them. It tells the router of both once that has started.</summary>
+/// <summary>The peer's links and its cluster, as the topics know them. Reports both to the router once the router has started.</summary>
 internal sealed class TopicNeighbours(TopicContext context, TopicRouter router)
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);

@@ -2,10 +2,10 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Overlay.Topics;
 
-/// <summary>A <see cref="Listener"/> as it was at one moment.</summary>
+/// <summary>A snapshot of a <see cref="Listener"/>.</summary>
 internal sealed record ListenerInfo(PeerId Peer, string Node, Registration Registration, int Count)
 {
-    /// <summary>Leaves out what only the protocol needs, and counts the members of a group on one node together.</summary>
+    /// <summary>Omits the protocol's internal registrations, and counts the members of a group on one node together.</summary>
     public static ListenerInfo[] Summarize(IEnumerable<Listener> listeners) =>
     [
         .. listeners

@@ -2,14 +2,14 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Topics;
 
-/// <summary>Something that a node listens to, and tells the others.</summary>
-/// <param name="Kind">The way in which it listens.</param>
+/// <summary>A subscription or a role that a node announces to the other nodes.</summary>
+/// <param name="Kind">The kind of subscription or role.</param>
 /// <param name="Name">The topic, the pattern or the actor's name; empty for all topics.</param>
 /// <param name="Label">The name of the group, the queue or the named subscription, or empty.</param>
-/// <param name="Member">Tells the members of a group on one node apart, or 0.</param>
+/// <param name="Member">Distinguishes the members of a group on one node. Otherwise 0.</param>
 internal readonly record struct Registration(RegistrationKind Kind, string Name, string Label = "", ulong Member = 0)
 {
-    /// <summary>Whether the listener reads from a log or is an older peer. Both get only broadcasts.</summary>
+    /// <summary>Whether the listener reads from a log or runs a version without sessions. Both get only broadcasts.</summary>
     public bool NeedsBroadcast => Kind is RegistrationKind.Named or RegistrationKind.Member or RegistrationKind.File or RegistrationKind.OlderPeer;
 
     public static Registration Of(RegistrationName? name) => name is null ? new(default, "") : new((RegistrationKind)name.Kind, name.Name, name.Label, name.Member);
@@ -31,10 +31,10 @@ internal enum RegistrationKind
     Topic = 1,
     Pattern = 2,
 
-    /// <summary>Actors that get what is sent to their name.</summary>
+    /// <summary>Actors that receive the messages sent to their name.</summary>
     Actor = 3,
 
-    /// <summary>A group of DistributedPubSub: the publisher chooses a member, and nobody confirms.</summary>
+    /// <summary>A group of DistributedPubSub: the publisher chooses a member, and messages are not confirmed.</summary>
     Queue = 4,
 
     /// <summary>A named subscription.</summary>
@@ -49,6 +49,6 @@ internal enum RegistrationKind
     /// <summary>The node has a log file.</summary>
     File = 8,
 
-    /// <summary>The node has a neighbour that knows no sessions.</summary>
+    /// <summary>The node has a neighbour that runs a version without sessions.</summary>
     OlderPeer = 9,
 }

@@ -5,7 +5,7 @@ namespace HyperToken.Overlay.Topics;
 /// <summary>Holds the registrations of all nodes. It also remembers absent logs, because they fetch the missed messages when they return.</summary>
 internal sealed class Registry(TopicContext context)
 {
-    /// <summary>The name under which listeners to all topics stand.</summary>
+    /// <summary>The name of a registration for all topics.</summary>
     public const string AllTopics = "";
 
     private const int MaxListeners = 1_000_000;
@@ -18,18 +18,18 @@ internal sealed class Registry(TopicContext context)
     private readonly HashSet<TopicNode> _found = [];
     private int _count;
 
-    /// <summary>Grows whenever a member or a dispatcher of any group comes or goes.</summary>
+    /// <summary>Grows whenever a member or a dispatcher of any group is added or removed.</summary>
     public long GroupsVersion { get; private set; }
 
     /// <summary>Grows whenever <see cref="IsLogged"/> may have become true for a topic.</summary>
     public long LogsVersion { get; private set; }
 
-    /// <summary>The last time at which this node heard a dispatcher that has gone without giving up its group.</summary>
+    /// <summary>The time of the last packet from a dispatcher that disappeared without releasing its group.</summary>
     public Instant? LostDispatcherHeardAt { get; private set; }
 
     public IEnumerable<Listener> All => _byNode.Values.SelectMany(listeners => listeners.Values);
 
-    /// <summary>The topics that are broadcast for a log that is away, and until when.</summary>
+    /// <summary>The topics that are broadcast for a log that is offline, and until when.</summary>
     public IEnumerable<KeyValuePair<string, Instant>> AbsentLogs => _absentLogs.Where(each => each.Value > context.Now);
 
     public IEnumerable<Listener> Of(TopicNode node) => _byNode.GetValueOrDefault(node)?.Values ?? Enumerable.Empty<Listener>();
@@ -40,12 +40,12 @@ internal sealed class Registry(TopicContext context)
     public IEnumerable<Listener> Like(RegistrationKind kind, string name, string label) =>
         Named(name).Where(each => each.Registration.Kind == kind && each.Registration.Label == label);
 
-    /// <summary>Returns those who get what is published to a topic, and the topic's queues.</summary>
+    /// <summary>Returns the subscribers and the queues of a topic.</summary>
     public IEnumerable<Listener> SubscribersOf(string topic) =>
         Named(topic).Concat(_patterns.Matching(topic).ToArray())
             .Where(each => each.Registration.Kind == RegistrationKind.Queue || each.Registration.Covers(topic));
 
-    /// <summary>Returns the other nodes that get a topic through their sessions, and whether anybody needs its broadcast.</summary>
+    /// <summary>Returns the other nodes that get a topic through their sessions, and whether any listener needs its broadcast.</summary>
     public (TopicNode[] Nodes, bool NeedsBroadcast) ReceiversOf(string topic)
     {
         var needsBroadcast = _byName.ContainsKey(AllTopics) || (_absentLogs.Count > 0 && (IsAbsent(topic) || IsAbsent(AllTopics)));
@@ -67,7 +67,7 @@ internal sealed class Registry(TopicContext context)
         }
     }
 
-    /// <summary>Whether a log wants a topic, or did before it went away.</summary>
+    /// <summary>Whether a log wants a topic, or did before it went offline.</summary>
     public bool IsLogged(string topic) =>
         IsAbsent(topic) || IsAbsent(AllTopics) || Named(topic).Exists(IsOfLog) || Named(AllTopics).Exists(IsOfLog);
 
@@ -160,12 +160,12 @@ internal sealed class Listener(TopicNode node, Registration registration, Instan
 
     public Registration Registration => registration;
 
-    /// <summary>The time at which this node learned of it.</summary>
+    /// <summary>The time at which this node learned of the registration.</summary>
     public Instant Since => since;
 
-    /// <summary>The number of actors under it.</summary>
+    /// <summary>The number of actors under the registration.</summary>
     public int Count { get; set; }
 
-    /// <summary>Says when it was last chosen among its like, so that they take turns.</summary>
+    /// <summary>The turn in which this listener was last chosen, for round robin.</summary>
     public long LastTurn { get; set; }
 }

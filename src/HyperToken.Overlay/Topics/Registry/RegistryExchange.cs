@@ -6,8 +6,8 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>
-/// Keeps the registries of all nodes alike. A new session begins with all registrations of its two nodes, and changes follow. A sync
-/// tells a node when the others have its changes, and it has theirs.
+/// Replicates the registry between all nodes. A new session starts with all registrations of its two nodes, and changes follow. A completed
+/// sync proves that the other nodes have this node's changes, and that this node has theirs.
 /// </summary>
 internal sealed class RegistryExchange(TopicContext context, SessionTable sessions, Registry registry)
 {
@@ -35,7 +35,7 @@ internal sealed class RegistryExchange(TopicContext context, SessionTable sessio
             _changed.Add(registration);
     }
 
-    /// <summary>Begins a sync, and returns its number. Those of one turn are one.</summary>
+    /// <summary>Begins a sync, and returns its number. Syncs requested in the same turn are coalesced.</summary>
     public ulong Sync()
     {
         _lastSync += _wantsSync ? 0UL : 1;
@@ -46,7 +46,7 @@ internal sealed class RegistryExchange(TopicContext context, SessionTable sessio
     /// <summary>Whether all nodes but the silent ones have answered a sync.</summary>
     public bool IsSynced(ulong sync) => sessions.Nodes.All(node => node.Synced >= sync || node.IsSilent);
 
-    /// <summary>Gives the sessions the changes so far. Call it before anything that must not overtake them.</summary>
+    /// <summary>Passes the pending changes to the sessions. Call it before anything that must not overtake them.</summary>
     public void Flush()
     {
         if (_changed.Count > 0)
@@ -91,7 +91,7 @@ internal sealed class RegistryExchange(TopicContext context, SessionTable sessio
             registry.AddAbsentLog(topic, TimeSpan.FromMilliseconds(Math.Min(milliseconds, MaxAbsence.TotalMilliseconds)));
     }
 
-    /// <summary>Enters the changes of another node. Returns the registrations that are new, and when they began.</summary>
+    /// <summary>Applies the changes of another node. Returns the registrations that are new, and when they began.</summary>
     public List<(Registration Registration, Instant Since)> OnRegistrations(TopicNode from, RegistrationList list)
     {
         List<(Registration, Instant)> added = [];

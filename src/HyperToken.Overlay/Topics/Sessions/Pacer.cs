@@ -1,7 +1,7 @@
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>
-/// Says when a session may send its next short segment. A packet costs several times as much as an item, so while packets stand in queues,
+/// Decides when a session may send its next short segment. A packet costs several times as much as an item, so while packets are queuing,
 /// the items of a few round trips travel together. As with Nagle's algorithm, the first item after a pause never waits.
 /// </summary>
 internal sealed class Pacer
@@ -18,8 +18,13 @@ internal sealed class Pacer
 
     public Instant NextSegmentAt { get; private set; }
 
-    /// <summary>Notes how much longer a segment of the other side has taken than its fastest packet. One slow segment alone does not mean a queue.</summary>
-    /// <remarks>Bare acknowledgements are too rare to tell when a queue has gone, so a lone publisher would pause with idle links.</remarks>
+    /// <summary>
+    /// Records how much longer a segment from the other side has taken than its fastest packet. One slow segment alone does not mean a
+    /// queue.
+    /// </summary>
+    /// <remarks>
+    /// Bare acknowledgements are too rare to show when a queue has drained. If they counted, a lone publisher would pause with idle links.
+    /// </remarks>
     public void OnSegment(TimeSpan delay, Instant now)
     {
         var standing = delay < _lastSegment.Delay ? delay : _lastSegment.Delay;

@@ -7,16 +7,16 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>
-/// Carries items to and from one other node, each once and in order, over whatever links there are. Like TCP it numbers segments and
-/// acknowledges them together. Links lose segments only when they break, so a sender never repeats one on a guess: it probes, and the
-/// receiver reports the gap. All topics share the session, so their messages share packets.
+/// Carries items to and from one other node, each once and in order, over any available links. Like TCP, it numbers segments and
+/// acknowledges them cumulatively. Links lose segments only when they break, so the sender never retransmits on a time-out: it probes, and
+/// the receiver reports the gap. All topics share the session, so their messages share packets.
 /// </summary>
 internal sealed class Session(TopicContext context, IRouterOutput output, PeerId peer, ulong number)
 {
-    /// <summary>A node that leaves a probe unanswered for this long holds nobody up any more.</summary>
+    /// <summary>A node that leaves a probe unanswered for this long counts as silent, and stops blocking publishers and syncs.</summary>
     public static readonly TimeSpan SilentAfter = TimeSpan.FromSeconds(3);
 
-    /// <summary>Both stay far below what a link may hold of frames that it never drops.</summary>
+    /// <summary>Both limits are far below a link's queue capacity for frames that it must not drop.</summary>
     private const int WindowSegments = 256, WindowBytes = 256 << 10;
 
     private const int MaxSegmentBytes = 30 << 10;
@@ -25,10 +25,10 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
     /// <summary>With this many items, the packet is only a small part of a segment's cost.</summary>
     private const int EnoughItems = 16;
 
-    /// <summary>The highest <c>max-payload</c> of any peer, and room for its headers.</summary>
+    /// <summary>The highest <c>max-payload</c> of any peer, plus an allowance for headers.</summary>
     private const int MaxItemBytes = 64 << 20;
 
-    /// <summary>An acknowledgement costs as much as a segment, so it waits for one to travel with.</summary>
+    /// <summary>An acknowledgement costs as much as a segment, so it waits this long to be piggybacked on a segment.</summary>
     private static readonly TimeSpan AckDelay = TimeSpan.FromMilliseconds(400);
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(5);
@@ -62,7 +62,8 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
     public Instant HeardAt { get; private set; }
 
     /// <summary>
-    /// The time at which the latest packet left that is known to have arrived. Unlike the other time, a pause cannot make it too late.
+    /// The send time of the latest packet that is known to have arrived. Unlike <see cref="HeardAt"/>, a process pause cannot make it too
+    /// recent.
     /// </summary>
     public Instant ReachedAt { get; private set; }
 
@@ -79,16 +80,18 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
     public Instant NextDeadline =>
         Instant.EarliestOf(_probeAt, _owed.Since + AckDelay, IsSilent ? Instant.Never : _askedAt + SilentAfter);
 
-    /// <summary>When items that wait for more to travel with have to leave; null if there are none.</summary>
+    /// <summary>The time at which items held back for batching must be sent, or null if there are none.</summary>
     public Instant? PausedUntil => _unsent.Count is > 0 and < EnoughItems && UnsentBytes < MaxSegmentBytes && context.Now < _pacer.NextSegmentAt ? _pacer.NextSegmentAt : null;
 
-    /// <summary>The items that have not left yet, so the other side cannot have them.</summary>
+    /// <summary>The items that have not been sent yet, so the other side cannot have them.</summary>
     public IEnumerable<byte[]> Unsent => _unsent;
 
-    /// <summary>The items that have left, and may or may not have arrived.</summary>
+    /// <summary>The items that have been sent, and may or may not have arrived.</summary>
     public IEnumerable<byte[]> InFlight => _inFlight.Select(each => each.Item);
 
-    /// <summary>Converts our time to the other node's. The result is too early by one packet's travel time, and never too late.</summary>
+    /// <summary>
+    /// Converts a local time to the other node's. The result is too early by one packet's travel time, and never too late.
+    /// </summary>
     public long RemoteTimeOf(Instant time) => time.Micros + (_clockLead?.Micros ?? 0);
 
     public void Add(byte[] item)
@@ -97,10 +100,10 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
         UnsentBytes += item.Length;
     }
 
-    /// <summary>Sends what the window has room for, and the answer that the other side waits for.</summary>
+    /// <summary>Sends as many segments as the window allows, and any response that is due.</summary>
     public void Flush()
     {
-        // A silent node gets nothing new: if this session ended, the next one would send it again.
+        // Send nothing new to a silent node: if this session ended, the next session would send the items again.
         var isPaused = PausedUntil is not null;
         while (!isPaused && _unsent.Count > 0 && _unacknowledged.Count < WindowSegments && _unacknowledgedBytes < WindowBytes && !IsSilent)
         {
@@ -118,7 +121,7 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
             Send(_sent, segment: null);
     }
 
-    /// <summary>Does what is due.</summary>
+    /// <summary>Sends a probe or a delayed acknowledgement if one is due.</summary>
     public void Advance()
     {
         if (context.Now >= _probeAt)
@@ -127,7 +130,7 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
             Send(_sent, segment: null);
     }
 
-    /// <summary>Asks the other side what it has.</summary>
+    /// <summary>Asks the other side which segments it has received.</summary>
     public void Probe()
     {
         (_askedAt, _probeAt) = (Instant.Min(_askedAt, context.Now), context.Now + ProbeInterval);
@@ -136,10 +139,10 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
 
     public void SayGoodbye() => Send(_sent, segment: null, isLast: true);
 
-    /// <summary>Processes a packet, and passes on the items that it completes. Returns false if the bytes cannot be items.</summary>
+    /// <summary>Processes a packet, and passes on the items that it completes. Returns false if the bytes are malformed.</summary>
     public bool OnPacket(SessionPacket packet, Action<ReadOnlyMemory<byte>> onItem)
     {
-        // Clocks drift, so a good measurement does not count for ever.
+        // Clocks drift, so a good measurement expires.
         var lead = packet.Clock - context.Now.Micros;
         if (_clockLead is not { } known || lead > known.Micros || context.Now - known.At > 2 * IdleInterval)
             _clockLead = (lead, context.Now);
@@ -176,7 +179,7 @@ internal sealed class Session(TopicContext context, IRouterOutput output, PeerId
         while (_inFlight.TryPeek(out var oldest) && oldest.LastSegment <= packet.Received)
             _inFlight.Dequeue();
 
-        // Only an answer or a new acknowledgement proves that our packets arrive.
+        // Only a response to a probe or a new acknowledgement proves that our packets arrive.
         if (packet.IsAnswer && _askedAt != Instant.Never)
             ReachedAt = Instant.Max(ReachedAt, _askedAt);
         if (packet.IsAnswer || _unacknowledged.Count < before || (IsIdle && _askedAt == Instant.Never))

@@ -5,22 +5,22 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Topics;
 
 /// <summary>
-/// Keeps a session with every other node. It greets the peer's neighbours, and each node introduces those that it knows. A session ends
-/// when its node leaves, restarts, is removed from the cluster, or has been silent for as long as messages are kept.
+/// Keeps a session with every other node. It greets the peer's neighbours, and each node introduces the nodes that it knows. A session ends
+/// when its node leaves, restarts, is removed from the cluster, or has been silent for as long as messages are retained.
 /// </summary>
 internal sealed class SessionTable(TopicContext context, IRouterOutput output, ISessionHandler handler)
 {
     public const int MaxNodes = 1000;
 
-    /// <summary>Publishers wait while more than this waits for a node that answers.</summary>
+    /// <summary>Publishers wait while more than this many bytes are queued for a responsive node.</summary>
     private const int FullBytes = 1 << 20;
 
-    /// <summary>The least time between two walks through all sessions.</summary>
+    /// <summary>The minimum interval between two scans of all sessions.</summary>
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
 
     private readonly Dictionary<PeerId, TopicNode> _nodes = [];
 
-    /// <summary>The lives that have ended. Their late packets, and late introductions, must not open a session.</summary>
+    /// <summary>The incarnations that have ended. Their late packets, and late introductions, must not open a session.</summary>
     private readonly Dictionary<PeerId, (ulong Life, Instant Until)> _ended = [];
 
     /// <summary>For each address that has left the cluster, the node whose session has ended for that reason.</summary>
@@ -35,7 +35,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
 
     public IReadOnlyCollection<TopicNode> Nodes => _nodes.Values;
 
-    /// <summary>Whether a node was ever refused for lack of room. From then on the registry may lack subscribers.</summary>
+    /// <summary>Whether a node was ever rejected because the table was full. From then on the registry may lack subscribers.</summary>
     public bool HasOverflowed { get; private set; }
 
     /// <summary>The number of sessions that have ended.</summary>
@@ -46,7 +46,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
     /// <summary>Whether items were added since the last <see cref="Flush"/>.</summary>
     public bool HasUnflushed => _touched.Count + _toSelf.Count > 0;
 
-    /// <summary>Whether publishers may go on.</summary>
+    /// <summary>Whether publishers may send more.</summary>
     public bool HasRoom => _full.Count == 0;
 
     /// <summary>Whether a node that was greeted has yet to send its registrations, and may be a member of the cluster.</summary>
@@ -62,7 +62,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
             OnLinkOpened(id);
     }
 
-    /// <summary>Probes at once: the link before this one may have lost packets, and a node that has left may be back with the same key.</summary>
+    /// <summary>Probes at once: the previous link may have lost packets, and a node that has left may be back with the same key.</summary>
     public void OnLinkOpened(PeerId id)
     {
         if (id != context.Self.Id)
@@ -80,7 +80,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
                 RemoveMember(node);
         }
 
-        // A new process can say hello while the cluster still lists the one before it. Then it was taken for that one.
+        // A new process can send its hello while the cluster still lists its predecessor. Its session was then removed by mistake.
         foreach (var (member, id) in _removedMembers.Where(each => members.Contains(each.Key) || !_ended.ContainsKey(each.Value)).ToArray())
             _ = _removedMembers.Remove(member) && _ended.Remove(id);
     }
@@ -102,7 +102,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
         (node.Life, session.RemoteNumber) = (packet.Life, packet.From);
         if (isNew)
         {
-            // Without its segment: the handler needs the other side's clock, and has to say hello before it answers anything.
+            // Process only the clock for now: the handler needs the other side's clock, and must send its hello before any response.
             session.OnPacket(new SessionPacket { Clock = packet.Clock }, static _ => { });
             handler.OnOpened(node);
         }
@@ -132,7 +132,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
             Add(node, bytes);
     }
 
-    /// <summary>Sends an application's message, unless too much waits for a silent node.</summary>
+    /// <summary>Sends an application's message, unless too many bytes are queued for a silent node.</summary>
     public void Offer(TopicNode to, byte[] item)
     {
         if (to.Session?.UnsentBytes > context.Repair.MaxBytes + FullBytes)
@@ -155,7 +155,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
         return hadAny;
     }
 
-    /// <summary>Sends what the turn has brought, and does what is due.</summary>
+    /// <summary>Sends the items of this turn, and the items whose batching delay is over.</summary>
     public void Flush()
     {
         while (_paused.TryPeek(out var node, out var until) && until <= context.Now)
@@ -194,7 +194,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
         foreach (var node in Nodes.Where(each => each.Session!.SilentFor > context.Repair.Window + Session.SilentAfter || each.Session.UnsentBytes > 4L * (context.Repair.MaxBytes + (64L << 20))).ToArray())
             Remove(node, hasLeft: false);
 
-        // A process whose clock was set back has a lower life than the one that it has replaced.
+        // A process whose clock was set back has an earlier start time than the process that it has replaced.
         var silentMembers = Nodes.Where(each => each is { IsSilent: true, Member.Length: > 0 });
         foreach (var node in silentMembers.Where(each => Nodes.Any(other => Replaces(other, each))).ToArray())
             RemoveForGood(node, hasLeft: false);
@@ -230,7 +230,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
         if (packet.From < node?.Session!.RemoteNumber)
             return null;
 
-        // The other side has restarted, or has given this one up.
+        // The other side has restarted, or has dropped this session.
         if (node is { IsOpen: true } && packet.From > node.Session!.RemoteNumber)
         {
             Remove(node, hasLeft: false);
@@ -280,15 +280,15 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
         node.IsGone = true;
         Ended++;
 
-        // A goodbye acknowledges all that has arrived.
+        // A leaving node's last packet acknowledges everything that it received, so items still in flight are undelivered.
         handler.OnEnded(node, [.. hasLeft ? node.Session!.InFlight : [], .. node.Session!.Unsent]);
     }
 }
 
-/// <summary>Hears what happens in the sessions of a node.</summary>
+/// <summary>Receives the events of a node's sessions.</summary>
 internal interface ISessionHandler
 {
-    /// <summary>The other node has answered for the first time.</summary>
+    /// <summary>The other node has responded for the first time.</summary>
     void OnOpened(TopicNode node);
 
     /// <summary>An encoded <see cref="SessionItem"/> has arrived.</summary>

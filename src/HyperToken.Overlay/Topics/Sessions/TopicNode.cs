@@ -10,7 +10,7 @@ internal sealed class TopicNode(PeerId id, Session? session)
     /// <summary>Null for this node.</summary>
     public Session? Session => session;
 
-    /// <summary>The time of its start by its own clock, or 0 until it has answered.</summary>
+    /// <summary>The node's start time by its own clock, which identifies its incarnation. It is 0 until the node has responded.</summary>
     public ulong Life { get; set; }
 
     public string Name { get; set; } = id.ShortId;
@@ -24,7 +24,10 @@ internal sealed class TopicNode(PeerId id, Session? session)
     /// <summary>Null until its hello has arrived.</summary>
     public Contact? Contact { get; set; }
 
-    /// <summary>Whether its members of groups have a <see cref="Handlers.Worker"/>, and its dispatchers know of those.</summary>
+    /// <summary>
+    /// Whether the node's group members have a <see cref="Handlers.Worker"/>, and its dispatchers support workers. False for earlier
+    /// versions.
+    /// </summary>
     public bool HasWorkers { get; set; } = session is null;
 
     /// <summary>The last sync that it has answered.</summary>
