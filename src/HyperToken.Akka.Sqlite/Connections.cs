@@ -22,10 +22,10 @@ internal static class Connections
     public static SqliteConnection To(string path, SqliteOpenMode mode = SqliteOpenMode.ReadWriteCreate) =>
         new(new SqliteConnectionStringBuilder { DataSource = path, Mode = mode, Pooling = false, DefaultTimeout = FileKind.LockSeconds }.ToString());
 
-    /// <summary>Opens a connection so that others can read the file too, if that is possible.</summary>
+    /// <summary>Opens a connection, if possible in a mode that lets other programs read the file.</summary>
     /// <param name="connection">The connection.</param>
-    /// <param name="prepare">Makes the file ready. It gets the locking mode, and may be called twice.</param>
-    /// <returns>Whether others can read the file.</returns>
+    /// <param name="prepare">Prepares the file for the given locking mode. It may be called twice.</param>
+    /// <returns>Whether other programs can read the file.</returns>
     public static bool OpenForWriting(this SqliteConnection connection, Action<string> prepare)
     {
         try
@@ -35,7 +35,8 @@ internal static class Connections
         }
         catch (SqliteException failure) when (failure.SqliteErrorCode == raw.SQLITE_IOERR)
         {
-            // Readers need a file of shared memory, which a full disk and some file systems refuse. The content matters more than readers do.
+            // Readers need a shared-memory file, which a full disk and some file systems refuse. Writing matters more, so do without
+            // readers.
             connection.Close();
             Open("EXCLUSIVE");
             return false;
@@ -54,14 +55,14 @@ internal static class Connections
     /// <summary>Whether the open file has been deleted, moved or replaced.</summary>
     public static bool HasMoved(this SqliteConnection connection)
     {
-        // SQLitePCL does not offer this call, and an application may have given it another library.
+        // SQLitePCL does not offer this call, and an application may have configured another native library.
         var moved = 0;
         return raw.GetNativeLibraryName() == Library && FileControl(connection.Handle!, name: 0, HasMovedCode, ref moved) == raw.SQLITE_OK
             ? moved != 0
             : !File.Exists(connection.DataSource);
     }
 
-    /// <summary>Allocates the file up to a size. Returns false if the disk refuses, and true if the library cannot ask.</summary>
+    /// <summary>Preallocates the file. Returns false if the disk refuses. Returns true if the native library cannot preallocate.</summary>
     public static bool TryAllocate(this SqliteConnection connection, long bytes, long pageBytes)
     {
         // SQLite ignores the hint for a file without a chunk size.

@@ -4,23 +4,23 @@ using static SQLitePCL.raw;
 
 namespace HyperToken.Sqlite;
 
-/// <summary>Recognises one kind of our files, and explains why such a file cannot be used.</summary>
+/// <summary>Recognises one kind of HyperToken file, and explains why such a file cannot be used.</summary>
 /// <param name="Name">The name of the kind in messages.</param>
-/// <param name="Application">The number that marks such files.</param>
-/// <param name="Format">The latest format. A file in a later one is refused.</param>
+/// <param name="Application">SQLite's application id for such files.</param>
+/// <param name="Format">The latest format version. A file in a later format is rejected.</param>
 /// <param name="IfDamaged">The remedy for a damaged file.</param>
 /// <param name="Failure">Creates the exception for a message and its cause.</param>
 internal sealed record FileKind(string Name, long Application, long Format, string IfDamaged, Func<string, Exception?, Exception> Failure)
 {
-    /// <summary>How long to wait for a process that is about to end.</summary>
+    /// <summary>How long to wait for a lock, whose holder may be about to exit.</summary>
     public const int LockSeconds = 5;
 
-    /// <summary>Marked "HTcl".</summary>
+    /// <summary>The application id spells "HTcl".</summary>
     public static readonly FileKind Claims = new(
         "file of claims", 0x4854636C, Format: 1, "Replace it by a copy, or name another file: other peers have the claims, too.",
         (message, cause) => cause is null ? new ClaimFileException(message) : new ClaimFileException(message, cause));
 
-    /// <summary>Marked "HTlg".</summary>
+    /// <summary>The application id spells "HTlg".</summary>
     public static readonly FileKind Log = new(
         "log file", 0x48546C67, Format: 1, "Stop the peer, move the file away with its -wal file, and start again: the peer fetches what others keep.",
         (message, cause) => new LogFileException(message, cause));

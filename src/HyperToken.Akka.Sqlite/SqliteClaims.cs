@@ -5,8 +5,8 @@ using Microsoft.Data.Sqlite;
 namespace HyperToken.Sqlite;
 
 /// <summary>
-/// The claims of a process's peers in a file of SQLite. Every batch is on the disk before the next one begins. Other programs may read the file
-/// meanwhile, but a second process of ours is refused.
+/// The claims of a process's peers in a SQLite file. Every batch is on the disk before the next one begins. Other programs may read the
+/// file meanwhile, but a second HyperToken process is refused.
 /// </summary>
 internal sealed class SqliteClaims : IClaimDatabase
 {
@@ -23,7 +23,7 @@ internal sealed class SqliteClaims : IClaimDatabase
     private readonly Lock _lock = new();
     private readonly SqliteConnection _connection;
 
-    /// <summary>Opens a file, which is created if it does not exist, and removes the claims that have ended.</summary>
+    /// <summary>Opens a file, which is created if it does not exist, and removes the claims that have expired.</summary>
     /// <exception cref="ClaimFileException">The file cannot be used.</exception>
     public SqliteClaims(string path)
     {
@@ -81,7 +81,7 @@ internal sealed class SqliteClaims : IClaimDatabase
 
     private void Prepare(string path, string lockingMode)
     {
-        // The journal mode is a change to the file, so look first whose it is.
+        // Setting the journal mode changes the file, so first check that it is a file of claims.
         bool isNew;
         using (_connection.BeginTransaction())
             isNew = FileKind.Claims.IsNew(_connection, path);
@@ -89,8 +89,8 @@ internal sealed class SqliteClaims : IClaimDatabase
         // FULL: a batch survives a crash of the machine.
         _connection.Run("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL");
 
-        // Every connection holds a shared lock from its first read until it closes. So one exclusive transaction proves that no other process uses the
-        // file. SQLite returns from that mode only if it has read the file in the normal one before.
+        // Every connection holds a shared lock from its first read until it closes. So one exclusive transaction proves that no other
+        // process uses the file. SQLite can leave exclusive mode only if it has read the file in normal mode before.
         _connection.Run("SELECT count(*) FROM sqlite_schema; PRAGMA locking_mode = EXCLUSIVE");
         using var transaction = _connection.BeginTransaction();
         _connection.Run($"PRAGMA locking_mode = {lockingMode}");

@@ -6,7 +6,7 @@ namespace HyperToken.Sqlite;
 
 /// <summary>The cursors in a log file.</summary>
 /// <param name="sql">The file.</param>
-/// <param name="onDamage">Hears the description of a row that is damaged.</param>
+/// <param name="onDamage">Called with a description of each damaged row.</param>
 internal sealed class CursorTable(Statements sql, Action<string> onDamage)
 {
     public const int MaxCursors = 4096;
@@ -24,7 +24,7 @@ internal sealed class CursorTable(Statements sql, Action<string> onDamage)
 
     private const string OfKey = "WHERE topic = ?1 AND name = ?2";
 
-    /// <summary>Whether there is a cursor that is not a group's. Those may come from other nodes.</summary>
+    /// <summary>Whether the table has a cursor of this node. Group cursors do not count, because they may come from other nodes.</summary>
     public bool HasOwn() => sql["SELECT count(*) FROM cursors WHERE substr(name, 1, 1) <> char(10)"].Scalar() > 0;
 
     public bool IsFull() => sql["SELECT count(*) FROM cursors"].Scalar() >= MaxCursors;
@@ -44,7 +44,7 @@ internal sealed class CursorTable(Statements sql, Action<string> onDamage)
 
     public IReadOnlyList<(MemberCursorKey, byte[])> ReadAll() => ReadAll(sql["SELECT '', topic, name, cursor, checksum FROM cursors"]);
 
-    /// <summary>Reads rows of a node, a topic, a name, a cursor and its checksum. It leaves out those that are damaged.</summary>
+    /// <summary>Reads rows of node, topic, name, cursor and checksum. Skips damaged rows.</summary>
     public static IReadOnlyList<(MemberCursorKey, byte[])> ReadAll(Statement query)
     {
         List<(MemberCursorKey, byte[])> all = [];
@@ -60,7 +60,7 @@ internal sealed class CursorTable(Statements sql, Action<string> onDamage)
         string Text(int column) => Encoding.UTF8.GetString(rows.Bytes(column));
     }
 
-    /// <summary>Saves a cursor. Returns true if it has pushed out the one that was saved longest ago.</summary>
+    /// <summary>Saves a cursor. Returns true if the least recently saved cursor was evicted for it.</summary>
     public bool Save(SubscriptionKey key, byte[] cursor, Instant now)
     {
         if (Run($"UPDATE cursors SET saved_at = ?3, checksum = ?4, cursor = ?5 {OfKey}") > 0)

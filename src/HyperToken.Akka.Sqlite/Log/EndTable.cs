@@ -4,11 +4,11 @@ using HyperToken.Overlay.Log;
 namespace HyperToken.Sqlite;
 
 /// <summary>
-/// The <see cref="StreamHead.End"/> of the streams in a log file. An earlier version changes heads without this table, so a row counts
-/// only while the head has the same last number.
+/// The <see cref="StreamHead.End"/> of the streams in a log file. An earlier version changes heads without updating this table, so a row is
+/// valid only while the head has the same last sequence number.
 /// </summary>
 /// <param name="sql">The file.</param>
-/// <param name="onDamage">Hears the description of a row that is damaged.</param>
+/// <param name="onDamage">Called with a description of each damaged row.</param>
 internal sealed class EndTable(Statements sql, Action<string> onDamage)
 {
     public const string Schema = """

@@ -8,7 +8,7 @@ namespace HyperToken.Sqlite;
 /// </summary>
 internal sealed class EntryAges(RunningTimeTable table, EntryTable entries, TimeSpan keepFor)
 {
-    /// <summary>An entry stays for up to this fraction of <c>keep-for</c> longer.</summary>
+    /// <summary>An entry may outlast <c>keep-for</c> by up to <c>keep-for</c> divided by this number.</summary>
     private const int MarksPerKeepFor = 256;
 
     /// <summary>Each start adds a mark too, up to this limit.</summary>
@@ -29,7 +29,7 @@ internal sealed class EntryAges(RunningTimeTable table, EntryTable entries, Time
     {
         (Running, _marks) = table.Read();
 
-        // Once a mark's entry is gone, an earlier version may have given lower ids to new entries. The next mark covers the old ones.
+        // Once a mark's entry is gone, an earlier version may have given lower ids to new entries. The next mark covers the old entries.
         _marks.RemoveAll(mark => entries.ReadChecksum(mark.LastId) != mark.Checksum);
     }
 

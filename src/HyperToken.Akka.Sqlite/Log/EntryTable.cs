@@ -6,7 +6,7 @@ namespace HyperToken.Sqlite;
 
 /// <summary>The entries of a log file. New rows go to the end of the table, and there is only one index, so that a commit writes few pages.</summary>
 /// <param name="sql">The file.</param>
-/// <param name="onDamage">Hears the description of a row that is damaged.</param>
+/// <param name="onDamage">Called with a description of each damaged row.</param>
 internal sealed class EntryTable(Statements sql, Action<string> onDamage)
 {
     public const string Schema = """
@@ -25,7 +25,7 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
 
     private const string Select = "SELECT stream, first, last, at, bytes, chunked, checksum FROM entries";
 
-    /// <summary>For each stream, a number beyond which it has no entry.</summary>
+    /// <summary>For each stream, an upper bound of its sequence numbers in the table.</summary>
     private readonly Dictionary<StreamId, ulong> _ends = [];
     private long _lastId;
 
@@ -67,8 +67,9 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
     public long ReadIdAfter(long id) => sql["SELECT min(id) FROM entries WHERE id > ?"].With(id).Scalar();
 
     /// <summary>
-    /// Finds the last message before a time by bisection. Times grow with numbers, except for entries that came late, so each probe looks at
-    /// 256 entries. Only a longer run of late ones can make the answer too early, and then a reader gets more than it has asked for.
+    /// Finds the last message before a time by binary search. Times grow with sequence numbers, except for entries that arrived late, so
+    /// each probe looks at 256 entries. Only a longer run of late entries can make the result too early, and then a reader gets extra
+    /// messages.
     /// </summary>
     public DatedNumber LastBefore(StreamId stream, Instant time)
     {
@@ -88,8 +89,8 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
     }
 
     /// <summary>
-    /// Chooses the ids of new rows, before this process deletes any. SQLite would use the ids of deleted rows again: then a program that
-    /// follows the file would miss the new rows, and they would count as old.
+    /// Seeds the ids of new rows, before this process deletes any row. SQLite would reuse the ids of deleted rows. A program that follows
+    /// the file would then miss the new rows, and retention would treat them as old.
     /// </summary>
     public void BeginIds(Instant now) => _lastId = Math.Max(_lastId, Math.Max(now.Micros, ReadLastId()));
 
@@ -116,7 +117,9 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
         _ends.Remove(stream);
     }
 
-    /// <summary>Removes up to so many entries from the beginning of a stream. Returns false if it has none.</summary>
+    /// <summary>
+    /// Removes up to <paramref name="count"/> entries from the beginning of a stream. Returns false if the stream has none.
+    /// </summary>
     public bool RemoveFirst(StreamId stream, long count) =>
         sql["DELETE FROM entries WHERE id IN (SELECT id FROM entries WHERE stream = ? ORDER BY last LIMIT ?)"]
             .With(stream).With(count).Run() > 0;
@@ -125,9 +128,11 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
 
     public void OnRollback() => _ends.Clear();
 
-    /// <summary>Walks through all streams, each in order and the oldest entry first. No read stays open between two steps.</summary>
-    /// <param name="start">Returns the number after which a stream's walk begins.</param>
-    /// <param name="periodOf">Returns a rank for a row's id, which counts before the row's date.</param>
+    /// <summary>
+    /// Enumerates the entries of all streams, oldest first and in order within each stream. No read stays open between two steps.
+    /// </summary>
+    /// <param name="start">Returns the sequence number after which to start in a stream.</param>
+    /// <param name="periodOf">Maps a row id to a rank. Rows are sorted by rank first, then by date.</param>
     public IEnumerable<EntryRow> OldestFirst(Func<StreamId, ulong> start, Func<long, int>? periodOf = null)
     {
         var fronts = new PriorityQueue<EntryRow, (int, Instant, long)>();
@@ -156,7 +161,7 @@ internal sealed class EntryTable(Statements sql, Action<string> onDamage)
 
     private HashSet<StreamId> Streams()
     {
-        // It jumps from stream to stream in the index, and does not read the entries between.
+        // The query jumps from stream to stream in the index, without reading the entries in between.
         using var rows = sql["""
             WITH RECURSIVE found (id) AS (SELECT min(stream) FROM entries UNION SELECT (SELECT min(stream) FROM entries WHERE stream > found.id) FROM found)
             SELECT id FROM found WHERE id NOT NULL

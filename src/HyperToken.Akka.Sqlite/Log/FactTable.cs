@@ -4,10 +4,10 @@ namespace HyperToken.Sqlite;
 
 /// <summary>Named numbers about a log file as a whole.</summary>
 /// <param name="sql">The file.</param>
-/// <param name="onDamage">Hears the description of a row that is damaged.</param>
+/// <param name="onDamage">Called with a description of each damaged row.</param>
 internal sealed class FactTable(Statements sql, Action<string> onDamage)
 {
-    /// <summary>1 once a cursor has been dropped for lack of room.</summary>
+    /// <summary>1 once a cursor has been evicted from a full table.</summary>
     public const string DroppedCursor = "dropped_cursor";
 
     public const string Schema = """

@@ -6,7 +6,7 @@ namespace HyperToken.Sqlite;
 
 /// <summary>The heads of the streams in a log file.</summary>
 /// <param name="sql">The file.</param>
-/// <param name="onDamage">Hears the description of a row that is damaged.</param>
+/// <param name="onDamage">Called with a description of each damaged row.</param>
 internal sealed class HeadTable(Statements sql, Action<string> onDamage)
 {
     public const string Schema = """

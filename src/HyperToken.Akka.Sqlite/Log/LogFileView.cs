@@ -9,13 +9,13 @@ using static SQLitePCL.raw;
 namespace HyperToken.Sqlite;
 
 /// <summary>
-/// Reads the messages in a log file, also while its peer runs. No read stays open while the caller handles a message: otherwise a caller
+/// Reads the messages in a log file, even while its peer runs. No read stays open while the caller handles a message: otherwise a caller
 /// that waits, for example for a pager, would make the peer's -wal file grow without a limit.
 /// </summary>
 /// <param name="path">The file.</param>
 /// <param name="since">Messages that arrived earlier are left out.</param>
-/// <param name="onMessage">Gets each message with the time of its arrival.</param>
-/// <param name="warn">Hears of damaged rows.</param>
+/// <param name="onMessage">Receives each message with the time of its arrival.</param>
+/// <param name="warn">Receives warnings about damaged rows.</param>
 internal sealed class LogFileView(string path, DateTimeOffset since, Action<EnvelopeBody, DateTime> onMessage, Action<string> warn)
 {
     private const int MaxRecent = 1 << 16;
@@ -28,8 +28,8 @@ internal sealed class LogFileView(string path, DateTimeOffset since, Action<Enve
     private readonly HashSet<(StreamId, ulong)> _recent = [];
     private readonly Queue<(StreamId, ulong)> _recentInOrder = [];
 
-    /// <summary>Reads the kept messages, the oldest first and in order for each publisher.</summary>
-    /// <param name="follows">Whether to go on with new ones, in the order in which the peer writes them.</param>
+    /// <summary>Reads the retained messages, the oldest first and in order for each publisher.</summary>
+    /// <param name="follows">Whether to continue with new messages, in the order in which the peer writes them.</param>
     /// <param name="stop">Cancels the task.</param>
     /// <exception cref="LogFileException">The file cannot be read.</exception>
     public async Task ReadAsync(bool follows, CancellationToken stop)
@@ -79,7 +79,10 @@ internal sealed class LogFileView(string path, DateTimeOffset since, Action<Enve
             throw FileKind.Log.Unusable(_path, "it is empty. If it is a copy, copy the -wal file too.");
     }
 
-    /// <summary>Returns the id of the last row that was there at the start. Later rows are left out, so that a busy peer cannot keep this from ending.</summary>
+    /// <summary>
+    /// Passes on the rows that exist now, and returns the id of the last one. Skips later rows, or a busy peer could keep this call from
+    /// returning.
+    /// </summary>
     private long ShowKept(EntryTable entries, CancellationToken stop)
     {
         var lastId = entries.ReadLastId();

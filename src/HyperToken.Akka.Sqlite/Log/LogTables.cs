@@ -11,7 +11,7 @@ internal sealed class LogTables
 {
     public const string Schema = EntryTable.Schema + HeadTable.Schema + CursorTable.Schema + AddedSchema;
 
-    /// <summary>The tables that came after the first version of format 1. Earlier versions ignore them.</summary>
+    /// <summary>The tables that were added after the first version of format 1. Earlier versions ignore them.</summary>
     private const string AddedSchema = EndTable.Schema + MemberCursorTable.Schema + FactTable.Schema + RunningTimeTable.Schema;
 
     private readonly SqliteConnection _connection;
@@ -25,15 +25,15 @@ internal sealed class LogTables
     private readonly EntryAges _ages;
     private readonly Retention _retention;
 
-    /// <summary>An older file gets them with its first commit, so that it also opens on a full disk.</summary>
+    /// <summary>An older file gets the added tables only with its first commit, so that it can be opened on a full disk.</summary>
     private bool _hasAddedTables;
     private bool _hasCommitted;
 
     /// <param name="connection">The file.</param>
     /// <param name="sql">Its statements.</param>
-    /// <param name="space">Its room on the disk.</param>
+    /// <param name="space">Its disk space.</param>
     /// <param name="settings">The limits.</param>
-    /// <param name="warn">Hears the rest of a sentence that begins with the file's name.</param>
+    /// <param name="warn">Receives warnings, and prefixes each with the file's name.</param>
     public LogTables(SqliteConnection connection, Statements sql, DiskSpace space, LogSettings settings, StoreWarning warn)
     {
         (_connection, _sql, _space, _warn) = (connection, sql, space, warn);
@@ -48,7 +48,7 @@ internal sealed class LogTables
 
         Bytes = space.ReadSize().Used;
 
-        // An earlier version drops cursors from a full table without leaving a note.
+        // An earlier version evicts cursors from a full table without recording that.
         MayHaveDroppedCursors = Cursors.IsFull() || (_hasAddedTables && _facts.Read(FactTable.DroppedCursor) != 0);
     }
 
@@ -111,7 +111,7 @@ internal sealed class LogTables
         }
         catch
         {
-            // After some failures SQLite has rolled back already, and this one fails without harm.
+            // After some failures SQLite has rolled back already, and this statement fails harmlessly.
             sqlite3_exec(_connection.Handle, "ROLLBACK");
             Entries.OnRollback();
             _ages.OnRollback();
@@ -120,7 +120,7 @@ internal sealed class LogTables
         }
     }
 
-    /// <summary>Catches up with an earlier version's use of the file.</summary>
+    /// <summary>Migrates a file that an earlier version may have written.</summary>
     private void Upgrade()
     {
         SqliteException.ThrowExceptionForRC(sqlite3_exec(_connection.Handle, AddedSchema), _connection.Handle);
@@ -146,7 +146,7 @@ internal sealed class LogTables
         }
     }
 
-    /// <summary>Returns the limits that have pushed out a cursor.</summary>
+    /// <summary>Returns a description of each limit that has evicted a cursor.</summary>
     private HashSet<string> SaveCursors(LogBatch batch, Instant now)
     {
         var limits = new HashSet<string>();

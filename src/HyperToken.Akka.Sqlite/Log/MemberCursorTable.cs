@@ -4,7 +4,7 @@ namespace HyperToken.Sqlite;
 
 /// <summary>The cursors that a log file keeps for other members of the cluster.</summary>
 /// <param name="sql">The file.</param>
-/// <param name="onDamage">Hears the description of a row that is damaged.</param>
+/// <param name="onDamage">Called with a description of each damaged row.</param>
 internal sealed class MemberCursorTable(Statements sql, Action<string> onDamage)
 {
     public const int MaxCursors = 10_000;
@@ -39,7 +39,7 @@ internal sealed class MemberCursorTable(Statements sql, Action<string> onDamage)
     public IReadOnlyList<(MemberCursorKey, byte[])> ReadAll() =>
         CursorTable.ReadAll(sql["SELECT node, topic, name, cursor, checksum FROM member_cursors"]);
 
-    /// <summary>Saves a cursor. Returns true if it has pushed out the one that was saved longest ago.</summary>
+    /// <summary>Saves a cursor. Returns true if the least recently saved cursor was evicted for it.</summary>
     public bool Save(MemberCursorKey key, byte[] cursor)
     {
         var isNew = For(key, $"DELETE FROM member_cursors {OfKey}").Run() == 0;

@@ -5,19 +5,19 @@ namespace HyperToken.Sqlite;
 /// <summary>Removes the oldest entries beyond <c>keep-for</c> and <c>keep-bytes</c>. A stream loses them from its beginning, so it gets no holes.</summary>
 internal sealed class Retention(EntryTable entries, EntryAges ages, LogSettings settings)
 {
-    /// <summary>A commit removes at most so much more than it adds, because publishers wait for it.</summary>
+    /// <summary>A commit removes at most this many bytes more than it adds, because publishers wait for the commit.</summary>
     public const long MaxStepBytes = 8 << 20;
 
-    /// <summary>A little less than a row needs beside its messages.</summary>
+    /// <summary>A lower estimate of the overhead of a row.</summary>
     private const int RowBytes = 64;
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    /// <summary>A full file makes this much extra room, so that most commits remove nothing.</summary>
+    /// <summary>A full file frees this much extra space, so that most commits remove nothing.</summary>
     private readonly long _spareBytes = Math.Min(settings.KeepBytes / 32, 1 << 20);
     private TimeSpan _dueAt;
 
-    /// <summary>Makes room before entries are added. So they use the freed pages, and their own commit never removes them.</summary>
+    /// <summary>Frees space before entries are added, so that they reuse the freed pages and their own commit never removes them.</summary>
     public void MakeRoom(IReadOnlyList<LogEntry> coming, long usedBytes, long stepBytes)
     {
         var needed = coming.Sum(entry => (long)entry.Bytes.Length + RowBytes);
@@ -42,7 +42,7 @@ internal sealed class Retention(EntryTable entries, EntryAges ages, LogSettings 
 
     public void OnRollback() => _dueAt = TimeSpan.Zero;
 
-    /// <summary>Removes at least one entry, whatever the limits say. Returns false if there is none.</summary>
+    /// <summary>Removes at least one entry, regardless of the limits. Returns false if there is none.</summary>
     public bool RemoveOldest(long bytes)
     {
         var freed = 0L;

@@ -4,7 +4,7 @@ namespace HyperToken.Sqlite;
 
 /// <summary>Stores the state of <see cref="EntryAges"/> in one row.</summary>
 /// <param name="sql">The file.</param>
-/// <param name="onDamage">Hears the description of a row that is damaged.</param>
+/// <param name="onDamage">Called with a description of each damaged row.</param>
 internal sealed class RunningTimeTable(Statements sql, Action<string> onDamage)
 {
     public const string Schema = """
@@ -52,5 +52,7 @@ internal sealed class RunningTimeTable(Statements sql, Action<string> onDamage)
     private static long MicrosOf(TimeSpan time) => time.Ticks / TimeSpan.TicksPerMicrosecond;
 }
 
-/// <summary>Says that all entries up to an id had been written at a running time. The checksum is that of the entry with this id.</summary>
+/// <summary>
+/// Records that all entries up to an id had been written at a running time. The checksum is that of the entry with this id.
+/// </summary>
 internal readonly record struct AgeMark(TimeSpan Running, long LastId, long Checksum);

@@ -7,7 +7,7 @@ using static SQLitePCL.raw;
 
 namespace HyperToken.Sqlite;
 
-/// <summary>A peer's log in a file of SQLite. Other programs may read the file meanwhile, but a second peer is refused.</summary>
+/// <summary>A peer's log in a SQLite file. Other programs may read the file meanwhile, but a second peer is refused.</summary>
 internal sealed class SqliteLog : ILogStore
 {
     private const int PageBytes = 8 << 10;
@@ -24,7 +24,7 @@ internal sealed class SqliteLog : ILogStore
 
     /// <summary>Opens a file, which is created if it does not exist.</summary>
     /// <param name="settings">The path and the limits.</param>
-    /// <param name="warn">Hears of trouble that the store has overcome.</param>
+    /// <param name="warn">Receives warnings about problems that the store has recovered from.</param>
     /// <exception cref="LogFileException">The file cannot be used.</exception>
     public SqliteLog(LogSettings settings, StoreWarning warn)
     {

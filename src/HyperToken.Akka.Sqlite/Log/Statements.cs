@@ -6,7 +6,9 @@ using static SQLitePCL.raw;
 
 namespace HyperToken.Sqlite;
 
-/// <summary>Prepares each statement of a connection once. Unlike <see cref="SqliteCommand"/>, they bind spans and allocate nothing.</summary>
+/// <summary>
+/// Prepares each statement of a connection once. Unlike <see cref="SqliteCommand"/>, these statements bind spans and allocate nothing.
+/// </summary>
 internal sealed class Statements(SqliteConnection connection) : IDisposable
 {
     private readonly Dictionary<string, Statement> _prepared = [];
@@ -35,7 +37,7 @@ internal sealed class Statement
 
     public Statement With(long value) => Check(sqlite3_bind_int64(_handle, ++_bound, value));
 
-    /// <summary>Binds the number of a message. SQLite's integers are signed, but no broadcast has a number beyond them.</summary>
+    /// <summary>Binds a sequence number. SQLite's integers are signed, but no broadcast's sequence number exceeds their range.</summary>
     public Statement With(ulong value) => With(long.CreateSaturating(value));
 
     public Statement With(bool value) => With(value ? 1L : 0L);

@@ -5,7 +5,7 @@ using Microsoft.Win32.SafeHandles;
 namespace HyperToken.Sqlite;
 
 /// <summary>
-/// Keeps other peers away from a log file, and notices when the file is no longer at its path. It locks a file beside the log file, because
+/// Locks other peers out of a log file, and notices when the file is no longer at its path. It locks a file beside the log file, because
 /// SQLite's locks would let a reader keep a restarting peer out.
 /// </summary>
 internal sealed class WriterLock : IDisposable
@@ -22,7 +22,7 @@ internal sealed class WriterLock : IDisposable
         _lock = Acquire();
     }
 
-    /// <summary>Throws if the file is gone. Unix lets a process write on into a deleted file, which nobody will ever read.</summary>
+    /// <summary>Throws if the file is gone. Unix lets a process keep writing to a deleted file, which nobody will ever read.</summary>
     public void CheckFile()
     {
         _isGone = _isGone || _connection.HasMoved() || !File.Exists($"{_path}-wal");

@@ -2,7 +2,7 @@ using HyperToken.Overlay.Log;
 
 namespace HyperToken.Sqlite;
 
-/// <summary>Splits a batch. Heads come after entries and cursors last, so that no part speaks of a change in a later one.</summary>
+/// <summary>Splits a batch. Heads come after entries and cursors last, so that no part refers to a change in a later part.</summary>
 internal static class BatchParts
 {
     public static int Count(LogBatch batch) =>

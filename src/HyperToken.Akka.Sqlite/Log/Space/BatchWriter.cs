@@ -7,25 +7,27 @@ namespace HyperToken.Sqlite;
 
 /// <summary>
 /// Commits batches. On a full disk it deletes the oldest entries first, and splits a batch that is too large for the -wal file. It
-/// remembers no limit, so the file grows again as soon as there is room.
+/// remembers no limit, so the file grows again as soon as the disk has free space.
 /// </summary>
 /// <param name="tables">The file.</param>
-/// <param name="space">Its room on the disk.</param>
-/// <param name="warn">Hears the rest of a sentence that begins with the file's name.</param>
+/// <param name="space">Its disk space.</param>
+/// <param name="warn">Receives warnings, and prefixes each with the file's name.</param>
 internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarning warn)
 {
-    /// <summary>A smaller file fails instead of deleting: it would lose each message right after accepting it.</summary>
+    /// <summary>
+    /// Below this size a write fails instead of deleting entries, because the file would lose each message right after accepting it.
+    /// </summary>
     private const int MinFileBytes = 512 << 10;
 
-    /// <summary>The pages that a commit may need beside its rows: for indexes, split pages and new tables.</summary>
+    /// <summary>The pages that a commit may need in addition to its rows: for indexes, split pages and new tables.</summary>
     private const int SlackBytes = 96 << 10;
 
-    /// <summary>More than a row needs beside its message or cursor.</summary>
+    /// <summary>An upper estimate of the overhead of a row.</summary>
     private const int RowBytes = 256;
 
     private static readonly TimeSpan WarnEvery = TimeSpan.FromHours(1);
 
-    /// <summary>The large entries of the last batch, if that has failed. Their publishers know that they are not stored.</summary>
+    /// <summary>The large entries of the last batch, if that batch failed. Their publishers know that they are not stored.</summary>
     private HashSet<(StreamId, ulong)> _refused = [];
     private Instant? _warnedAt;
 
@@ -101,7 +103,7 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarnin
         }
     }
 
-    /// <summary>Whether this is a large entry that has failed before, in a file that has room for small ones.</summary>
+    /// <summary>Whether the batch is a single large entry that has failed before, although the file has space for small entries.</summary>
     private bool WouldBlock(LogBatch batch) => batch.Entries is [var entry] && _refused.Contains((entry.Stream, entry.Last))
         && space.WalBytes >= DiskSpace.MinWalBytes && space.FileBytes >= MinFileBytes;
 
@@ -115,7 +117,7 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarnin
         if (space.FileBytes < MinFileBytes || needed > space.FileBytes * 3 / 4 || bytes + (SlackBytes / 2) > space.WalBytes)
             return;
 
-        // The extra room lets most of the following commits succeed at once.
+        // The extra space lets most of the following commits succeed at once.
         var target = space.FileBytes - needed - Math.Min(space.FileBytes / 32, Retention.MaxStepBytes);
         while (tables.Bytes > target && tables.RemoveOldest(Math.Min(StepBytes, tables.Bytes - target)))
         {
@@ -134,7 +136,7 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarnin
             "less than keep-bytes. Make room on the disk, or lower hypertoken.log.keep-bytes.");
     }
 
-    /// <summary>Returns an upper estimate of the room that a batch takes. A row can waste its own size, but at most a page.</summary>
+    /// <summary>Returns an upper estimate of the space that a batch takes. A row can waste its own size, but at most a page.</summary>
     private long SizeOf(LogBatch batch) => (BatchParts.Count(batch) * (long)RowBytes) + batch.Entries.Select(entry => entry.Bytes.Length)
         .Concat(batch.Cursors.Values.Concat(batch.MemberCursors.Values).Select(cursor => cursor.Length))
         .Sum(bytes => bytes + Math.Min(bytes, space.PageBytes));

@@ -4,8 +4,8 @@ using static SQLitePCL.raw;
 namespace HyperToken.Sqlite;
 
 /// <summary>
-/// Holds the disk space that a log needs to go on when the disk is full. Even a deletion needs room in the -wal file, and only a checkpoint
-/// frees that room. So the file is allocated before a commit makes it grow, and the -wal file keeps a quarter of the space.
+/// Reserves the space that a log needs to keep working on a full disk. Even a deletion needs space in the -wal file, and only a checkpoint
+/// frees that space. So the main file is preallocated before a commit grows it, and the -wal file keeps a quarter of the total.
 /// </summary>
 internal sealed class DiskSpace
 {
@@ -29,7 +29,7 @@ internal sealed class DiskSpace
         (_maxWalBytes, PageBytes) = (Math.Max(maxWalBytes, MinWalBytes), connection.Number("PRAGMA page_size"));
         FileBytes = CanCheckpoint(connection) ? ReadSize().Total : 0;
 
-        // Without this room the file can still be read, and a write reports the full disk.
+        // Without this reservation the file can still be read, and a write reports the full disk.
         _ = TryReserveWal(FileBytes);
     }
 
@@ -40,7 +40,7 @@ internal sealed class DiskSpace
 
     public long WalBytes => new FileInfo(_walPath).Length;
 
-    /// <summary>Allocates the pages that are only in the -wal file so far. An earlier version may have left no room for them.</summary>
+    /// <summary>Allocates the pages that are only in the -wal file so far. An earlier version may have left no space for them.</summary>
     public static bool CanCheckpoint(SqliteConnection connection)
     {
         var pageBytes = connection.Number("PRAGMA page_size");
@@ -53,13 +53,13 @@ internal sealed class DiskSpace
         return (pages * PageBytes, (pages - _sql["PRAGMA freelist_count"].Scalar()) * PageBytes);
     }
 
-    /// <summary>Allocates the file up to a size, after the share of the -wal file. A checkpoint gives back the unused part.</summary>
+    /// <summary>Reserves the share of the -wal file, then preallocates the main file. A checkpoint releases the unused part.</summary>
     public bool TryGrow(long bytes) => bytes <= FileBytes || (TryReserveWal(bytes) && _connection.TryAllocate(bytes, PageBytes));
 
-    /// <summary>Does the same, and fails as SQLite does on a full disk.</summary>
+    /// <summary>Like <see cref="TryGrow"/>, but throws as SQLite does on a full disk.</summary>
     public void Require(long bytes) => SqliteException.ThrowExceptionForRC(TryGrow(bytes) ? SQLITE_OK : SQLITE_FULL, db: null);
 
-    /// <summary>Whether a lack of room explains a failure. SQLite reports an exceeded quota as an I/O error.</summary>
+    /// <summary>Whether a lack of space explains a failure. SQLite reports an exceeded quota as an I/O error.</summary>
     public bool IsCauseOf(SqliteException failure) =>
         failure.SqliteErrorCode is SQLITE_FULL or SQLITE_IOERR && !FileSpace.HasRoom(_walPath, MinWalBytes);
 
@@ -70,7 +70,7 @@ internal sealed class DiskSpace
             SqliteException.ThrowExceptionForRC(SQLITE_FULL, db: null);
     }
 
-    /// <summary>Cuts a rewound -wal file down to its share. Returns false if it is hardly larger than that.</summary>
+    /// <summary>Truncates a rewound -wal file to its share. Returns false if it is hardly larger than that.</summary>
     public bool TryShrinkWal()
     {
         var walBytes = WalBytes;
@@ -78,7 +78,7 @@ internal sealed class DiskSpace
         if (walBytes <= share + WalStepBytes)
             return false;
 
-        // SQLite applies the limit at the next commit, when no recovery can find the old frames any more. This one changes nothing.
+        // SQLite applies the limit at the next commit, when no recovery can find the old frames any more. The commit here changes nothing.
         _connection.Run($"PRAGMA journal_size_limit = {share}; PRAGMA user_version = {FileKind.Log.Format}");
         _connection.Run($"PRAGMA journal_size_limit = {2 * _maxWalBytes}");
         _reservedWalBytes = share;

@@ -1,21 +1,21 @@
 namespace HyperToken.Sqlite;
 
 /// <summary>
-/// Asks the disk for room by appending zeros to a -wal file, which SQLite ignores. Unlike the figure of free space, that respects quotas.
-/// Never use it on the main file: closing a handle there would release SQLite's POSIX locks.
+/// Reserves disk space by appending zeros to a -wal file, which SQLite ignores. Unlike a query for free space, this respects quotas. Never
+/// use this class on the main file: closing a handle there would release SQLite's POSIX locks.
 /// </summary>
 internal static class FileSpace
 {
     private static readonly byte[] Zeros = new byte[64 << 10];
 
-    /// <summary>Extends a file to a length. If that fails, the file keeps the room that it got.</summary>
+    /// <summary>Extends a file to a length. If that fails, the file keeps the space that it got.</summary>
     public static bool TryExtend(string path, long length)
     {
         using var file = Open(path);
         return TryExtend(file, length);
     }
 
-    /// <summary>Whether a file could grow by so much.</summary>
+    /// <summary>Whether a file could grow by the given number of bytes.</summary>
     public static bool HasRoom(string path, long bytes)
     {
         using var file = Open(path);
@@ -38,7 +38,7 @@ internal static class FileSpace
         }
         catch (Exception failure) when (failure is IOException or ArgumentOutOfRangeException)
         {
-            // The second one is how .NET reports a limit on the size of files. The caller reports the full disk.
+            // .NET reports a file size limit as ArgumentOutOfRangeException. The caller reports the full disk.
             return false;
         }
     }

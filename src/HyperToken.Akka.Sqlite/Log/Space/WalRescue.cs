@@ -1,26 +1,27 @@
 namespace HyperToken.Sqlite;
 
 /// <summary>
-/// Frees a file that an earlier version has left on a full disk. Its -wal file holds the room that a checkpoint needs, and SQLite gives
-/// that room back only after the checkpoint. So this moves the pages from the end of the -wal file, and truncates it as it goes.
+/// Recovers a file that an earlier version has left on a full disk. The -wal file occupies the space that a checkpoint needs, and SQLite
+/// releases that space only after the checkpoint. So this class copies pages from the end of the -wal file to the main file, and truncates
+/// the -wal file as it goes.
 /// </summary>
 /// <remarks>
-/// The -wal file is renamed first, so that SQLite never recovers a part of it. After a crash, the next start goes on where this one was.
-/// The caller has the <see cref="WriterLock"/>, and no connection may have read the file.
+/// The -wal file is renamed first, so that SQLite never recovers a part of it. After a crash, the next start resumes the rescue. The caller
+/// must hold the <see cref="WriterLock"/>, and no connection may have read the file.
 /// </remarks>
 internal static class WalRescue
 {
     private const int PagesPerStep = 2;
 
-    /// <summary>Returns false if there is no room for the first step. Then the files are still as SQLite needs them.</summary>
+    /// <summary>Returns false if there is no space for the first step. SQLite can still use the files in that case.</summary>
     public static bool TryBegin(string path)
     {
-        // Closing the file has finished the checkpoint if somebody has made room meanwhile.
+        // If space was freed in the meantime, closing the file has completed the checkpoint.
         var walPath = $"{path}-wal";
         if (!File.Exists(walPath))
             return true;
 
-        // SQLite rebuilds this index, and its 32 KiB are the room to work in.
+        // SQLite rebuilds this index, and deleting it frees 32 KiB of working space.
         File.Delete($"{path}-shm");
         int pageBytes;
         using (var wal = FileSpace.Open(walPath))
@@ -79,7 +80,7 @@ internal static class WalRescue
     }
 
     /// <summary>
-    /// Returns the latest frame of each page, the last one first. It clears the page numbers of the others, which would otherwise count
+    /// Returns the latest frame of each page, the last one first. It clears the page numbers of older frames, which would otherwise count
     /// as the latest after a truncation and a crash.
     /// </summary>
     private static List<(long Position, uint Number)> KeepLatestFrames(FileStream frames, int frameBytes)
