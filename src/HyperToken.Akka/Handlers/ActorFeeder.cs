@@ -4,10 +4,12 @@ namespace HyperToken.Handlers;
 
 /// <summary>
 /// Puts one message at a time into an actor's mailbox, between two probes. A probe is Akka.NET's <see cref="Identify"/>, which an actor
-/// answers by itself when it has dealt with all earlier messages. So the answers say when it begins with the message, and when it is free.
+/// answers automatically once it has processed all earlier messages. So the two replies show when the actor starts on the message and when
+/// it has finished.
 /// </summary>
 /// <remarks>
-/// Routers, stashes, forwarders and some priority mailboxes answer early. They get messages up to the limit of unconfirmed ones.
+/// Routers, stashes, forwarders and some priority mailboxes answer early. They are limited only by the maximum number of unconfirmed
+/// messages.
 /// </remarks>
 internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
 {
@@ -22,7 +24,9 @@ internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
 
     public IActorRef Actor => actor;
 
-    /// <summary>Tells the actor what is ready for it. A call during another one leaves that to the first, which keeps the order.</summary>
+    /// <summary>
+    /// Sends the actor all messages that are ready. A concurrent call leaves the work to the call in progress, which preserves the order.
+    /// </summary>
     public void Feed()
     {
         if (Interlocked.Increment(ref _calls) > 1)
@@ -35,7 +39,7 @@ internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
         }
     }
 
-    /// <summary>The actor has subscribed again, as it does in its constructor after a crash. Its mailbox is as it was.</summary>
+    /// <summary>The actor has subscribed again, as it does in its constructor after a crash. Its mailbox is unchanged.</summary>
     public void OnSubscribedAgain()
     {
         const string Cause = "The actor has restarted, or has subscribed again, before it confirmed the message.";
@@ -93,7 +97,7 @@ internal sealed class ActorFeeder(Subscriber subscriber, IActorRef actor)
     }
 
     /// <summary>
-    /// The sender of a probe. The answer reaches it in the actor's own thread, so the next message follows without a pause.
+    /// The sender of a probe. It receives the reply on the actor's own thread, so the next message follows without a pause.
     /// </summary>
     private sealed class Probe(ActorFeeder feeder, Receipt receipt, bool isLast) : MinimalActorRef
     {

@@ -4,8 +4,8 @@ using HyperToken.Overlay.Log;
 namespace HyperToken.Handlers;
 
 /// <summary>
-/// The actors of this node that have a named subscription or are in a group. An actor that subscribes again has restarted, and the caller's
-/// thread has to notice that: a moment later the actor is at its next message. Any thread may call it.
+/// Tracks the local actors that have a named subscription or are in a group. An actor that subscribes again has restarted. The restart must
+/// be detected on the caller's thread, before the actor takes its next message. Thread-safe.
 /// </summary>
 internal sealed class ActorFeeders
 {

@@ -7,8 +7,8 @@ using HyperToken.Handlers;
 namespace HyperToken;
 
 /// <summary>
-/// A message of a subscription. With a name or in a group it comes again until it is confirmed, also after a restart. An actor can receive
-/// it as this type, or as a <see cref="Confirmable{T}"/> of the object's exact type. Any thread may call its methods.
+/// A message of a subscription. A named subscription or a group redelivers it until it is confirmed, even after a restart. An actor can
+/// receive it as this type, or as a <see cref="Confirmable{T}"/> of the object's exact type. Any thread may call its methods.
 /// </summary>
 public abstract class Confirmable : INoSerializationVerificationNeeded
 {
@@ -29,27 +29,30 @@ public abstract class Confirmable : INoSerializationVerificationNeeded
     /// <summary>The message.</summary>
     public object Message { get; }
 
-    /// <summary>16 hexadecimal digits that name the message on all nodes, and in all attempts.</summary>
+    /// <summary>16 hexadecimal digits that identify the message on all nodes, and in all attempts.</summary>
     public string Id { get => field ??= Receipt?.Incoming.Stamp.ToString() ?? ""; init; }
 
     /// <summary>The topic that it was published to, or empty for a peer's broadcast.</summary>
     public string Topic { get; init; }
 
     /// <summary>
-    /// The time by its publisher's clock. For a peer's broadcast, or one of an earlier version, it is the time of arrival.
+    /// The time of publication by the publisher's clock. For a peer's broadcast, or a message from an earlier version, it is the arrival
+    /// time.
     /// </summary>
     public DateTimeOffset PublishedAt { get; init; }
 
-    /// <summary>One more than the number of attempts that have failed.</summary>
+    /// <summary>The number of this attempt: the failed attempts plus one.</summary>
     public int Attempt { get; init; }
 
-    /// <summary>Whether the subscription may have delivered it before, or to somebody else. If not, it is new.</summary>
+    /// <summary>
+    /// Whether the message may be a duplicate: it may have been delivered before, or to another subscriber. If false, the message is new.
+    /// </summary>
     /// <remarks>
     /// In a group this can turn true while the message waits or is handled, so read it right before the work that must not repeat.
     /// </remarks>
     public bool MayBeRepeated => _isMarked || (Receipt?.Incoming.Lease is { HasEnded: true } && (_isMarked = true));
 
-    /// <summary>The span that has published it, or the default. Loops and handlers run in a child of it already.</summary>
+    /// <summary>The context of the publishing span, or the default. Loops and handlers already run in a child of that span.</summary>
     public ActivityContext TraceContext =>
         ActivityContext.TryParse(Receipt?.Incoming.TraceParent, traceState: null, isRemote: true, out var parent) ? parent : default;
 
@@ -59,17 +62,19 @@ public abstract class Confirmable : INoSerializationVerificationNeeded
     /// <summary>Null unless <see cref="Park"/> was called.</summary>
     public string? ParkReason { get; private set; }
 
-    /// <summary>Null if a test of the application has made the message.</summary>
+    /// <summary>Null if an application's test created the message.</summary>
     internal Receipt? Receipt { get; }
 
-    /// <summary>Says that this one message was handled. It may be called in any order, more than once, and after a time-out.</summary>
+    /// <summary>
+    /// Confirms that this message was handled. Messages may be confirmed in any order, more than once, and after a time-out.
+    /// </summary>
     public void Confirm()
     {
         Receipt?.Confirm();
         _confirm?.Invoke();
     }
 
-    /// <summary>Has the message come again after a delay of at most a day. This counts as a failed attempt.</summary>
+    /// <summary>Redelivers the message after a delay of at most a day. This counts as a failed attempt.</summary>
     public void Retry(TimeSpan delay)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(delay, TimeSpan.Zero);
@@ -78,7 +83,7 @@ public abstract class Confirmable : INoSerializationVerificationNeeded
     }
 
     /// <summary>Holds the message back until an operator retries or skips it. Without a name or a group, it is dropped.</summary>
-    /// <param name="reason">The cause that operators see. It is cut after 200 characters.</param>
+    /// <param name="reason">The cause that operators see. It is truncated to 200 characters.</param>
     public void Park(string reason)
     {
         ArgumentNullException.ThrowIfNull(reason);
@@ -86,13 +91,13 @@ public abstract class Confirmable : INoSerializationVerificationNeeded
         Receipt?.Park(reason);
     }
 
-    /// <summary>Says that the work goes on, so the time-out begins again.</summary>
+    /// <summary>Restarts the time-out, because the handler is still working on the message.</summary>
     public void InProgress() => Receipt?.Extend();
 
     /// <inheritdoc />
     public override string ToString() => $"Confirmable({Message}{(MayBeRepeated ? ", may be repeated" : "")})";
 
-    /// <summary>Wraps an object by its type at run time.</summary>
+    /// <summary>Creates the <see cref="Confirmable{T}"/> for the object's run-time type.</summary>
     internal static Confirmable Of(Receipt receipt) => Factories.GetOrAdd(receipt.Incoming.Content.GetType(), FactoryOf)(receipt);
 
     private static Func<Receipt, Confirmable> FactoryOf(Type type) => typeof(Confirmable)
@@ -106,10 +111,10 @@ public abstract class Confirmable : INoSerializationVerificationNeeded
 /// <typeparam name="T">The type of the message.</typeparam>
 public sealed class Confirmable<T> : Confirmable
 {
-    /// <summary>Makes a message for a test of a subscriber.</summary>
+    /// <summary>Creates a message for testing a subscriber.</summary>
     /// <param name="message">The message.</param>
     /// <param name="mayBeRepeated">Whether it may have been delivered before.</param>
-    /// <param name="confirm">Is called by <see cref="Confirmable.Confirm"/>.</param>
+    /// <param name="confirm">Called by <see cref="Confirmable.Confirm"/>.</param>
     public Confirmable(T message, bool mayBeRepeated, Action confirm)
         : base(message!, mayBeRepeated, confirm)
     {

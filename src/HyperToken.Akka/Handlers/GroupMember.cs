@@ -8,14 +8,14 @@ using HyperToken.Topics;
 
 namespace HyperToken.Handlers;
 
-/// <summary>Gets its messages from the dispatcher of a group.</summary>
+/// <summary>A subscriber that receives its messages from the dispatcher of a group.</summary>
 internal sealed class GroupMember(HyperTokenPeer peer, TopicsHandle topics, SubscriptionKey key, SubscriberSetup setup)
     : Subscriber(peer, key, setup)
 {
-    /// <summary>It learns its member number from its first task.</summary>
+    /// <summary>The member number is unknown until the first task arrives.</summary>
     private Registration _registration = new(RegistrationKind.Member, key.Topic, key.Name);
 
-    /// <summary>Takes a task, in the topics' actor.</summary>
+    /// <summary>Accepts a task. Runs in the topics' actor.</summary>
     public void Deliver(TopicMessage message, OpenTask task)
     {
         if (_registration != task.Member)
@@ -27,7 +27,7 @@ internal sealed class GroupMember(HyperTokenPeer peer, TopicsHandle topics, Subs
             return;
         }
 
-        // Only if both the publisher and the dispatcher run an earlier version is there no stamp.
+        // The stamp is missing only if both the publisher and the dispatcher run an earlier version.
         var (lease, stamp) = (new MemberLease(task.UnmarkedUntil, Peer.Extension.Clock), topics.Writer.StampOf(message));
         task.Copy = lease;
         Add(task.ToJob(new HostRef(Incoming.Of(message, read) with { Lease = lease, Stamp = stamp })));

@@ -3,8 +3,8 @@ using HyperToken.Overlay.Log;
 namespace HyperToken.Handlers;
 
 /// <summary>
-/// The types that this node's members of groups read. Members of one group with different types would confirm each other's messages
-/// unhandled. Any thread may call it.
+/// Tracks the message type of each local group member. Members of one group with different types would confirm each other's messages
+/// unhandled. Thread-safe.
 /// </summary>
 internal sealed class GroupTypes
 {

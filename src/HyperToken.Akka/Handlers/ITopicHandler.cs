@@ -4,10 +4,12 @@ namespace HyperToken;
 /// <typeparam name="T">The type of the objects.</typeparam>
 public interface ITopicHandler<T>
 {
-    /// <summary>Handles a message. Returning confirms it, unless it was retried or parked. After an exception it comes again.</summary>
+    /// <summary>
+    /// Handles a message. Returning confirms it, unless it was retried or parked. After an exception the message is redelivered.
+    /// </summary>
     /// <param name="message">The message.</param>
     /// <param name="cancellationToken">
-    /// Is cancelled when the attempt is overdue, or when somebody else may get the message. To give up, throw: returning still confirms.
+    /// Cancelled when the attempt times out, or when another subscriber may get the message. To give up, throw: returning still confirms.
     /// </param>
     Task HandleAsync(Confirmable<T> message, CancellationToken cancellationToken);
 }

@@ -48,7 +48,8 @@ internal sealed class MessageLoop<T>(Func<Subscriber> create, SubscriptionOption
 
         public ValueTask DisposeAsync()
         {
-            // If it is unconfirmed, most likely the body has thrown. With more concurrency, it may still be at work elsewhere.
+            // If the message is unconfirmed, the loop body has most likely thrown. With a concurrency above 1, another task may still be
+            // handling it.
             if (_reader.ConfirmsItself)
                 _current?.Confirm();
             else if (!_stop.IsCancellationRequested && _subscriber.Setup.Rules.MaxUnconfirmed == 1)

@@ -12,10 +12,10 @@ internal sealed class MessageReader<T>(Subscriber subscriber, Action<Subscriptio
     private readonly HashSet<Type> _otherTypes = [];
     private Receipt? _last;
 
-    /// <summary>Whether going on from a message confirms it, as it does without a name or a group.</summary>
+    /// <summary>Whether asking for the next message confirms the previous one. True for a subscription without a name or a group.</summary>
     public bool ConfirmsItself { get; init; }
 
-    /// <summary>Returns the next message, or null when the subscription has ended. It throws whatever the gaps' callback throws.</summary>
+    /// <summary>Returns the next message, or null when the subscription has ended. Exceptions of the gap callback propagate.</summary>
     public async ValueTask<Confirmable<T>?> NextAsync()
     {
         if (ConfirmsItself && _last is { Attempt.IsOpen: true })

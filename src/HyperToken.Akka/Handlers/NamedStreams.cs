@@ -9,8 +9,8 @@ using HyperToken.Topics;
 namespace HyperToken;
 
 /// <summary>
-/// Named subscriptions as streams of Akka.Streams. A source has at most <c>hypertoken.log.max-unconfirmed</c> unconfirmed elements;
-/// the others wait in the log. So confirm each element, also those that the stream filters out.
+/// Named subscriptions as streams of Akka.Streams. A source has at most <c>hypertoken.log.max-unconfirmed</c> unconfirmed elements; further
+/// messages wait in the log. So confirm each element, including those that the stream filters out.
 /// </summary>
 /// <example><code>
 /// topics.NamedSource&lt;Order&gt;("orders", "billing", SubscriptionStart.Now, gap => log.Error("{0}", gap))
@@ -19,13 +19,15 @@ namespace HyperToken;
 /// </code></example>
 public static class NamedStreams
 {
-    /// <summary>A source of a topic's objects since the last confirmation. It confirms objects of other types by itself.</summary>
+    /// <summary>A source of a topic's objects since the last confirmation. It confirms objects of other types automatically.</summary>
     /// <param name="topics">The topics of this node.</param>
     /// <param name="topic">The topic.</param>
     /// <param name="name">The subscription's name on this node.</param>
-    /// <param name="start">Where it begins the first time.</param>
-    /// <param name="onGap">Hears of messages that are lost. If it throws, the stream fails.</param>
-    /// <returns>The source, which completes when the subscription ends. Its materialized task ends when the subscription has begun.</returns>
+    /// <param name="start">Where the subscription starts if it has no cursor yet.</param>
+    /// <param name="onGap">Called when messages are lost. If it throws, the stream fails.</param>
+    /// <returns>
+    /// The source, which completes when the subscription ends. Its materialized task completes when the subscription has begun.
+    /// </returns>
     public static Source<Confirmable<T>, Task> NamedSource<T>(
         this HyperTokenTopics topics, string topic, string name, SubscriptionStart start, Action<SubscriptionGap> onGap)
     {
@@ -39,9 +41,11 @@ public static class NamedStreams
     /// <summary>A source of the broadcasts since the last confirmation, the peer's own included.</summary>
     /// <param name="peer">The peer.</param>
     /// <param name="name">The subscription's name on this node.</param>
-    /// <param name="start">Where it begins the first time.</param>
-    /// <param name="onGap">Hears of messages that are lost. If it throws, the stream fails.</param>
-    /// <returns>The source, which completes when the subscription ends. Its materialized task ends when the subscription has begun.</returns>
+    /// <param name="start">Where the subscription starts if it has no cursor yet.</param>
+    /// <param name="onGap">Called when messages are lost. If it throws, the stream fails.</param>
+    /// <returns>
+    /// The source, which completes when the subscription ends. Its materialized task completes when the subscription has begun.
+    /// </returns>
     public static Source<Confirmable<EnvelopeBody>, Task> NamedSource(this HyperTokenPeer peer, string name, SubscriptionStart start, Action<SubscriptionGap> onGap)
     {
         ArgumentNullException.ThrowIfNull(peer);

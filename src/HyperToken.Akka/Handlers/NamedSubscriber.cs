@@ -10,11 +10,11 @@ using HyperToken.Topics;
 
 namespace HyperToken.Handlers;
 
-/// <summary>Gets its messages from the log of this node.</summary>
+/// <summary>A subscriber that receives its messages from this node's log.</summary>
 /// <param name="peer">The peer.</param>
-/// <param name="topics">Reads the objects of the subscription's topic. Null if it has none, and gets the peer's broadcasts.</param>
+/// <param name="topics">Deserializes the topic's objects. Null if the subscription has no topic and receives the peer's broadcasts.</param>
 /// <param name="key">The subscription.</param>
-/// <param name="setup">The application's wishes.</param>
+/// <param name="setup">The subscriber's configuration.</param>
 internal sealed class NamedSubscriber(HyperTokenPeer peer, TopicsHandle? topics, SubscriptionKey key, SubscriberSetup setup)
     : Subscriber(peer, key, setup)
 {
@@ -26,7 +26,7 @@ internal sealed class NamedSubscriber(HyperTokenPeer peer, TopicsHandle? topics,
     /// <inheritdoc cref="SubscriptionBegun.HadCursor"/>
     public bool HadCursor { get; private set; }
 
-    /// <summary>Tells publishers that a log wants the topic, so that they broadcast it even if it is selective.</summary>
+    /// <summary>Announces to publishers that a log wants the topic, so that they broadcast it even if it is selective.</summary>
     private Registration Registration => new(RegistrationKind.Named, Key.Topic, Key.Name);
 
     /// <exception cref="ArgumentException">The text cannot name a subscription or its topic.</exception>
@@ -44,7 +44,7 @@ internal sealed class NamedSubscriber(HyperTokenPeer peer, TopicsHandle? topics,
         await _registered.ConfigureAwait(false);
     }
 
-    /// <summary>Takes a signal of the subscription, in the log's actor.</summary>
+    /// <summary>Handles a signal from the subscription. Runs in the log's actor.</summary>
     public void Handle(SubscriberSignal signal, IActorRef log)
     {
         _log = log;
@@ -105,7 +105,7 @@ internal sealed class NamedSubscriber(HyperTokenPeer peer, TopicsHandle? topics,
         });
     }
 
-    /// <summary>The subscription goes on if it has another subscriber by now.</summary>
+    /// <summary>The subscription continues if it has another subscriber by now.</summary>
     protected override Task UnsubscribeAsync() =>
         Peer.StopSubscriptionsAsync(new StopSubscriptions(Key) { Subscriber = new HostRef(this) });
 

@@ -10,14 +10,15 @@ using HyperToken.Topics;
 namespace HyperToken.Handlers;
 
 /// <summary>
-/// Gets the objects that are published from now on. It cannot slow a network down, so it drops those that it has no room for.
+/// A subscriber that receives the objects published from now on. It cannot apply back-pressure to the network, so it drops objects while
+/// its buffer is full.
 /// </summary>
 internal sealed class PlainSubscriber(HyperTokenPeer peer, TopicsHandle topics, Registration to, SubscriberSetup setup)
     : Subscriber(peer, new SubscriptionKey(to.Name, Name: ""), setup)
 {
     private Overflow? _overflow;
 
-    /// <summary>Takes an object, in the topics' actor.</summary>
+    /// <summary>Accepts an object. Runs in the topics' actor.</summary>
     public void Deliver(TopicMessage message, (object Content, IActorRef? Sender) read)
     {
         if (Count < Setup.Window)
@@ -32,7 +33,7 @@ internal sealed class PlainSubscriber(HyperTokenPeer peer, TopicsHandle topics, 
             Add(new Incoming(_overflow = new Overflow(to.Name)), isNotice: true);
     }
 
-    /// <summary>Only a name or a group has a place for parked messages.</summary>
+    /// <summary>Drops a parked message, because only a named subscription or a group can store it.</summary>
     public override void Settle(Job job, Outcome outcome)
     {
         if (outcome.Kind == OutcomeKind.Parked)
@@ -50,12 +51,12 @@ internal sealed class PlainSubscriber(HyperTokenPeer peer, TopicsHandle topics, 
         Add(new Job(new HostRef(new object()), new HostRef(incoming)) { Key = Setup.KeyOf(incoming.Content), IsNotice = isNotice });
 }
 
-/// <summary>Counts the objects that a plain subscriber has dropped in a row, until the application hears of them.</summary>
+/// <summary>Counts the objects that a plain subscriber has dropped in a row, until they are reported to the application.</summary>
 internal sealed class Overflow(string topic)
 {
     private long _count = 1;
 
-    /// <summary>Returns false if the application has heard the count already.</summary>
+    /// <summary>Counts another dropped object. Returns false if the count has been reported already.</summary>
     public bool TryCount() => Interlocked.Increment(ref _count) > 0;
 
     public SubscriptionGap Close() => new(topic, Name: "", Publisher: null, Interlocked.Exchange(ref _count, long.MinValue));

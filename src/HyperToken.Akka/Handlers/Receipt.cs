@@ -4,7 +4,7 @@ using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Handlers;
 
-/// <summary>One attempt at a message, as the application ends it. Any thread may call it.</summary>
+/// <summary>The handle through which the application confirms or fails one delivery attempt. Thread-safe.</summary>
 internal sealed class Receipt(Subscriber subscriber, Attempt attempt)
 {
     private CancellationTokenSource? _cancellation;
@@ -13,14 +13,14 @@ internal sealed class Receipt(Subscriber subscriber, Attempt attempt)
 
     public Incoming Incoming => (Incoming)attempt.Job.Content.Target!;
 
-    /// <summary>The gap that it stands for, or null if it is a message.</summary>
+    /// <summary>The gap that is being delivered, or null for a message.</summary>
     public SubscriptionGap? Gap =>
         attempt.Job.IsNotice ? Incoming.Content as SubscriptionGap ?? ((Overflow)Incoming.Content).Close() : null;
 
-    /// <summary>Is cancelled when the attempt is overdue, or when the subscription has given the message to somebody else.</summary>
+    /// <summary>Cancelled when the attempt times out, or when the subscription has given the message to another subscriber.</summary>
     public CancellationToken Cancellation => Source.Token;
 
-    /// <summary>Whether the subscription has given the attempt up.</summary>
+    /// <summary>Whether the subscription has cancelled the attempt.</summary>
     public bool IsCancelled => attempt.IsCancelled;
 
     private CancellationTokenSource Source => LazyInitializer.EnsureInitialized(ref _cancellation);
@@ -49,7 +49,7 @@ internal sealed class Receipt(Subscriber subscriber, Attempt attempt)
                 "It takes no other in its place, and later messages with the same key wait.");
         }
 
-        // Unlike Cancel, it does not throw what the application's callbacks throw.
+        // Unlike Cancel, CancelAsync does not throw the exceptions of the application's callbacks here.
         _ = Source.CancelAsync();
     }
 }

@@ -8,8 +8,8 @@ using HyperToken.Overlay.Wiring;
 namespace HyperToken.Handlers;
 
 /// <summary>
-/// Owns the <see cref="Worker"/> of one subscription, which the subclasses fill. It is a mailbox with a lock and not an actor, so the
-/// application takes its next message in its own thread, without waiting for another. Any thread may call it.
+/// Owns the <see cref="Worker"/> of one subscription. Subclasses supply the messages. This class uses a lock instead of an actor, so that
+/// the application takes its next message without a thread switch. Thread-safe.
 /// </summary>
 internal abstract class Subscriber : IWorkerOutput
 {
@@ -54,14 +54,14 @@ internal abstract class Subscriber : IWorkerOutput
         _peerStopped = Peer.Stopped.Register(Close);
     }
 
-    /// <summary>Ends when the subscription misses nothing any more. In a cluster that takes until the node has joined.</summary>
+    /// <summary>Completes once the subscription can no longer miss a message. In a cluster, the node must have joined first.</summary>
     public virtual async Task BegunAsync()
     {
         if (await _begun.Task.ConfigureAwait(false) is { } failure)
             throw failure;
     }
 
-    /// <summary>Begins nothing new, waits a moment for open confirmations, and ends the subscription.</summary>
+    /// <summary>Stops delivering, waits briefly for pending confirmations, and ends the subscription.</summary>
     public async Task StopAsync()
     {
         Stop();
@@ -69,7 +69,7 @@ internal abstract class Subscriber : IWorkerOutput
         Close();
     }
 
-    /// <summary>Ends at once, because nobody takes the messages any more.</summary>
+    /// <summary>Ends the subscription immediately, because the application has stopped reading.</summary>
     public void Abandon()
     {
         Close();
@@ -78,7 +78,7 @@ internal abstract class Subscriber : IWorkerOutput
 
     public void Stop() => Do(static (worker, _, _) => worker.Stop(), 0);
 
-    /// <summary>Gives back all messages. Nothing more will come.</summary>
+    /// <summary>Returns all messages to the subscription, and delivers no more.</summary>
     public void Close()
     {
         Do(static (worker, _, _) => worker.Close(), 0);
@@ -115,7 +115,7 @@ internal abstract class Subscriber : IWorkerOutput
     }
 
     /// <summary>Returns the next message, or null if there is none at the moment.</summary>
-    /// <param name="passed">The message from which the application has gone on, or null.</param>
+    /// <param name="passed">The message that the application has moved on from, or null.</param>
     public Receipt? TryTake(Receipt? passed)
     {
         lock (_lock)
@@ -147,7 +147,7 @@ internal abstract class Subscriber : IWorkerOutput
     {
     }
 
-    /// <summary>A cancellation runs the application's code, which must not hold the lock.</summary>
+    /// <summary>Cancellation runs application code, which must not run under the lock.</summary>
     void IWorkerOutput.Cancel(Attempt attempt) =>
         ThreadPool.UnsafeQueueUserWorkItem(static receipt => receipt.Cancel(), (Receipt)attempt.Delivered.Target!, preferLocal: false);
 
@@ -174,7 +174,7 @@ internal abstract class Subscriber : IWorkerOutput
         Close();
     }
 
-    /// <summary>Lets the subscription begin with the answer to a request.</summary>
+    /// <summary>Marks the subscription as begun when a request succeeds.</summary>
     protected async Task BeginAsync(Task request)
     {
         try
@@ -229,12 +229,12 @@ internal abstract class Subscriber : IWorkerOutput
     }, this);
 }
 
-/// <summary>The application's wishes for one <see cref="Subscriber"/>.</summary>
-/// <param name="Rules">How it takes its messages.</param>
-/// <param name="Window">How many messages may wait for it or be unconfirmed, outside a group.</param>
+/// <summary>The configuration of one <see cref="Subscriber"/>.</summary>
+/// <param name="Rules">The concurrency, retry and time-out rules.</param>
+/// <param name="Window">The maximum number of queued and unconfirmed messages, outside a group.</param>
 internal sealed record SubscriberSetup(HandlerRules Rules, int Window)
 {
-    /// <summary>The key of all messages that come in one strict order.</summary>
+    /// <summary>The key that all messages share when the order is strict.</summary>
     private static readonly object OnlyKey = new();
 
     public SubscriptionStart Start { get; init; }

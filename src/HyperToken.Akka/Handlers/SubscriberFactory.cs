@@ -5,12 +5,12 @@ using HyperToken.Topics;
 
 namespace HyperToken.Handlers;
 
-/// <summary>Checks the options of a subscription, and makes the subscribers that they ask for.</summary>
+/// <summary>Validates the options of a subscription, and creates the matching subscribers.</summary>
 internal sealed class SubscriberFactory<T>
 {
     private const int MaxConcurrency = 1024;
 
-    /// <summary>No operator can skip a message of a subscription without a name.</summary>
+    /// <summary>Attempts are limited because an operator cannot skip a message of an unnamed subscription.</summary>
     private const int UnnamedAttempts = 3;
 
     private readonly HyperTokenTopics _topics;
@@ -45,9 +45,7 @@ internal sealed class SubscriberFactory<T>
 
     private string LoggedName => LoggedTopic.HasWildcard(_topic) ? LoggedTopic.OfPattern(_topic) : _topic;
 
-    /// <param name="runsSideBySide">
-    /// Whether handlers run side by side. A loop takes one message after the other, whatever it does then.
-    /// </param>
+    /// <param name="runsSideBySide">Whether handlers run concurrently. A loop always takes one message at a time.</param>
     public Subscriber Create(bool runsSideBySide)
     {
         var (peer, handle, setup) = (_topics.Peer, _topics.Handle, SetupOf(runsSideBySide));
@@ -86,7 +84,7 @@ internal sealed class SubscriberFactory<T>
             Timeout = timeout == Timeout.InfiniteTimeSpan ? null : timeout,
         };
 
-        // With keys it reads far ahead, so that many messages of one key hold up no other key.
+        // With keys, read far ahead, so that a burst of messages with one key does not block other keys.
         var window = _options.OrderBy is null ? Math.Max(settings.SubscriberWindow, 2 * _options.Concurrency) : DeliveryWindow.MaxOpen;
         return new SubscriberSetup(rules, window)
         {
@@ -96,7 +94,7 @@ internal sealed class SubscriberFactory<T>
         };
     }
 
-    /// <summary>The hash stands for the key, which a handler might change. Two keys with one hash only share their order.</summary>
+    /// <summary>Returns the key's hash, because a handler might mutate the key. A collision only makes two keys share one order.</summary>
     private object? KeyOf(object content)
     {
         try

@@ -7,15 +7,15 @@ using HyperToken.Topics;
 namespace HyperToken;
 
 /// <summary>
-/// A subscription has missed messages that no peer keeps any more, that it cannot read, or that it had no room for. It goes on. A gap
-/// needs no confirmation, and may be reported again after a crash. Without a count it says that messages <i>may</i> be lost, for example
-/// the last ones of a publisher that has ended while no node heard it.
+/// Reports that a subscription has missed messages: no peer retains them, the node cannot read them, or the buffer was full. The
+/// subscription continues. A gap needs no confirmation, and may be reported again after a crash. A gap without a count means that messages
+/// <i>may</i> be lost, for example the last messages of a publisher that stopped while no node could reach it.
 /// </summary>
 /// <param name="Topic">The subscription's topic, or empty for a peer's handler.</param>
 /// <param name="Name">The name of the subscription or the group, or empty if it has none.</param>
-/// <param name="Publisher">The peer that published them, if that is known.</param>
+/// <param name="Publisher">The peer that published the messages, if that is known.</param>
 /// <param name="Count">
-/// Their number, if that is known. It includes those of other topics, because nobody knows their topics any more.
+/// The number of missed messages, if known. It includes messages of other topics, because the topic of a lost message is unknown.
 /// </param>
 public sealed record SubscriptionGap(string Topic, string Name, PeerId? Publisher, long? Count) : INoSerializationVerificationNeeded
 {
@@ -25,10 +25,10 @@ public sealed record SubscriptionGap(string Topic, string Name, PeerId? Publishe
     /// <summary>The <see cref="Confirmable.Id"/> of a message that cannot be read, if that is known.</summary>
     public string? MessageId { get; init; }
 
-    /// <summary>The name of its type, as its publisher has written it, if that is known.</summary>
+    /// <summary>The type name that the publisher gave the unreadable message, if known.</summary>
     public string? MessageType { get; init; }
 
-    /// <summary>Leaves out the id and the type, because the same gap lacks them when it is reported again after a crash.</summary>
+    /// <summary>Ignores the id and the type, because the same gap lacks them when it is reported again after a crash.</summary>
     public bool Equals(SubscriptionGap? other) =>
         (Topic, Name, Publisher, Count, IsUnreadable) == (other?.Topic, other?.Name, other?.Publisher, other?.Count, other?.IsUnreadable);
 

@@ -1,46 +1,46 @@
 namespace HyperToken;
 
 /// <summary>
-/// Says where a loop, a source or a handler gets its messages, and what follows when one fails. Without a name, a group or a start, it gets
-/// what is published from now on, and needs to confirm nothing.
+/// Configures where a loop, a source or a handler gets its messages, and what happens when a message fails. Without a name, a group or a
+/// start, the subscriber receives the messages published from now on, and need not confirm them.
 /// </summary>
 /// <typeparam name="T">The type of the objects. Subtypes match too.</typeparam>
 public sealed record SubscriptionOptions<T>
 {
-    /// <summary>The subscription's name on this node. With one, it goes on after a restart where it was.</summary>
+    /// <summary>The subscription's name on this node. After a restart, a named subscription resumes where it left off.</summary>
     public string? Name { get; init; }
 
     /// <summary>
-    /// The name of a group in the whole network. One of its members gets each message, and the group goes on where it was.
+    /// The network-wide name of a group. Each message goes to one member. After a restart, the group resumes where it left off.
     /// </summary>
     public string? Group { get; init; }
 
-    /// <summary>Where it begins. For a name or a group, this counts only the first time.</summary>
+    /// <summary>Where the subscription starts. For a named subscription or a group, this applies only the first time.</summary>
     public SubscriptionStart Start { get; init; }
 
     /// <summary>
-    /// Returns a message's key. Messages with equal keys are handled one after the other, in their publisher's order, and the others side
-    /// by side. A null key asks for no order. Keys need value equality, as strings, numbers and records have it. The function has to be
-    /// quick, and the same in all members of a group.
+    /// Returns a message's key. Messages with equal keys are handled sequentially, in their publisher's order. Messages with different keys
+    /// may be handled concurrently. A null key means no ordering. Keys need value equality, as strings, numbers and records have. The
+    /// function must be fast, and the same in all members of a group.
     /// </summary>
     public Func<T, object?>? OrderBy { get; init; }
 
     /// <summary>
-    /// The most messages that are at work or unconfirmed at once, 1 to 1,024. With the default of 1 and no <see cref="OrderBy"/>, nothing
-    /// overtakes a failed message outside a group.
+    /// The maximum number of messages that are being handled or unconfirmed at once, 1 to 1,024. With the default of 1 and no
+    /// <see cref="OrderBy"/>, nothing overtakes a failed message outside a group.
     /// </summary>
     public int Concurrency { get; init; } = 1;
 
     /// <summary>
-    /// A message is parked when it has failed so often. By default it comes again for ever; without a name or a group, it is dropped after
-    /// three attempts.
+    /// The number of failed attempts after which a message is parked. By default, a named subscription or a group redelivers it
+    /// indefinitely, and any other subscription drops it after three attempts.
     /// </summary>
     public int? MaxAttempts { get; init; }
 
-    /// <summary>The pause after the first failure, by default a second. It doubles with each further one.</summary>
+    /// <summary>The delay after the first failure, by default one second. It doubles with each further failure.</summary>
     public TimeSpan Backoff { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>The longest of those pauses, by default a minute.</summary>
+    /// <summary>The maximum delay between attempts, by default one minute.</summary>
     public TimeSpan MaxBackoff { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>
@@ -50,13 +50,13 @@ public sealed record SubscriptionOptions<T>
     public TimeSpan? Timeout { get; init; }
 
     /// <summary>
-    /// The most objects that wait for a subscription without a name, a group or a start. Further ones are dropped, and are a gap.
+    /// The buffer capacity of a subscription without a name, a group or a start. Further objects are dropped and reported as a gap.
     /// </summary>
     public int BufferSize { get; init; } = 10_000;
 
-    /// <summary>Hears of messages that are lost or cannot be read. The log warns of them in any case.</summary>
+    /// <summary>Called when messages are lost or cannot be read. A warning is logged in any case.</summary>
     public Action<SubscriptionGap>? OnGap { get; init; }
 
-    /// <summary>Whether it has a cursor.</summary>
+    /// <summary>Whether the subscription has a cursor.</summary>
     internal bool KeepsPlace => Name is not null || Group is not null;
 }

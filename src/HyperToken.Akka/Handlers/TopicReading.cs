@@ -8,7 +8,7 @@ namespace HyperToken;
 /// <summary>Further ways to read a topic, on top of <see cref="ITopics.ReadAsync"/>.</summary>
 public static class TopicReading
 {
-    /// <summary>Reads the objects that are published to a topic or a pattern from the beginning of the loop on.</summary>
+    /// <summary>Reads the objects that are published to a topic or a pattern after the loop starts.</summary>
     /// <typeparam name="T">The type of the objects. Subtypes match too.</typeparam>
     public static IAsyncEnumerable<Confirmable<T>> ReadAsync<T>(
         this ITopics topics, string topic, CancellationToken cancellationToken = default)

@@ -2,16 +2,16 @@ using Akka.Actor;
 
 namespace HyperToken.Log;
 
-/// <summary>The cluster around a peer, whose members keep each other's cursors. Any thread may call it.</summary>
+/// <summary>The cluster around a peer, whose members keep each other's cursors. Thread-safe.</summary>
 internal interface ICluster
 {
     /// <summary>This node's address, without the UID that changes at each start.</summary>
     string Self { get; }
 
-    /// <summary>Sends a peer's actor <see cref="Overlay.Wiring.MembersChanged"/> from now on, until that stops.</summary>
+    /// <summary>Sends <see cref="Overlay.Wiring.MembersChanged"/> to a peer's actor until that actor stops.</summary>
     /// <param name="peer">The actor.</param>
-    /// <param name="linked">Lists the addresses of its neighbours.</param>
-    /// <param name="grace">How long a member that has exited still counts, while it is one of them.</param>
+    /// <param name="linked">Lists the addresses of the peer's neighbours.</param>
+    /// <param name="grace">How long an exited member is still reported while it remains a neighbour.</param>
     void ReportMembersTo(IActorRef peer, Func<IEnumerable<string>> linked, TimeSpan grace);
 
     /// <summary>Returns the node in a peer's address, or null.</summary>

@@ -15,7 +15,7 @@ namespace HyperToken.Log;
 /// </summary>
 internal sealed class LogHandle(HyperTokenExtension extension, Contact self, KeyPair? keys, HyperTokenSettings settings, ICluster? cluster)
 {
-    /// <summary>A commit blocks until the disk has it, so a log with a file gets a thread of its own.</summary>
+    /// <summary>A commit blocks until the data is on disk, so a log with a file gets a thread of its own.</summary>
     private const string FileDispatcher = "akka.io.pinned-dispatcher";
 
     private readonly Overlay.Instant _startedAt = extension.Clock.Now;
@@ -26,7 +26,7 @@ internal sealed class LogHandle(HyperTokenExtension extension, Contact self, Key
 
     public ICluster? Cluster => cluster;
 
-    /// <summary>The settings of the log, with the name that the node has in effect.</summary>
+    /// <summary>The settings of the log, with the effective node name.</summary>
     public LogSettings Settings { get; } =
         settings.Log.NodeName.Length == 0 && cluster is not null ? settings.Log with { NodeName = cluster.Self } : settings.Log;
 
@@ -37,7 +37,7 @@ internal sealed class LogHandle(HyperTokenExtension extension, Contact self, Key
 
     public bool IsStarted => _isStarted;
 
-    /// <summary>Ends when the log has stopped and has released its file.</summary>
+    /// <summary>Completes when the log has stopped and has released its file.</summary>
     public Task Closed => IsStarted ? _closed.Task : Task.CompletedTask;
 
     /// <summary>Opens and reads the file, before the peer starts. This blocks.</summary>

@@ -26,11 +26,11 @@ internal sealed class LogHost : ComponentHost
     private readonly bool _keepsCursors;
     private readonly HashSet<string> _dialling = [];
 
-    /// <param name="extension">The surroundings of the peer.</param>
-    /// <param name="askTimeout">The time that the peer may take to answer.</param>
+    /// <param name="extension">The actor system's HyperToken extension.</param>
+    /// <param name="askTimeout">The time-out for requests to the peer.</param>
     /// <param name="store">The file, or null.</param>
-    /// <param name="closed">Is completed when the file is released.</param>
-    /// <param name="contextOf">Makes the log's context around its output.</param>
+    /// <param name="closed">Completed when the file is released.</param>
+    /// <param name="contextOf">Creates the log's context for a given output.</param>
     public LogHost(
         HyperTokenExtension extension, TimeSpan askTimeout, ILogStore? store, TaskCompletionSource closed,
         Func<INodeOutput, LogContext> contextOf)
@@ -68,7 +68,7 @@ internal sealed class LogHost : ComponentHost
                 Dial(connect.Node);
                 break;
             case FindDirectory find:
-                // It fails only with a peer that has crashed or stopped. The next lookup follows by itself.
+                // The request fails only if the peer has crashed or stopped. The log repeats the lookup anyway.
                 _ = Peer.Ask<LookupCompleted>(new PeerRequests.FindNode(find.Target), _askTimeout).PipeTo(
                     Actor.Self,
                     success: found => new NodeMessage(new DirectoryFound(found.Result.Closest)),

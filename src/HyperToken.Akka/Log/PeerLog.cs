@@ -8,7 +8,7 @@ using HyperToken.Storage;
 
 namespace HyperToken.Log;
 
-/// <summary>A running log as the peer's actor sees it: the way to it, its last report, and the publishers that wait for it.</summary>
+/// <summary>The peer actor's view of a running log: its gateway, its last report, and the publishers that wait for a commit.</summary>
 internal sealed class PeerLog
 {
     private readonly Dictionary<(StreamId Stream, ulong Number), Waiting> _waiting = [];
@@ -25,14 +25,16 @@ internal sealed class PeerLog
 
     public LogGateway Gateway { get; }
 
-    /// <summary>The state of the log a moment ago.</summary>
+    /// <summary>The most recently reported state of the log.</summary>
     public LogReport Report => _report with { Counters = _report.Counters with { Dropped = _report.Counters.Dropped + Gateway.Dropped } };
 
-    /// <summary>Whether the caller of a publication waits for disks. Relays and <c>status</c> must work on a full disk, too.</summary>
+    /// <summary>
+    /// Whether the caller of a publication waits until the message is on disk. Relays and <c>status</c> must work on a full disk, too.
+    /// </summary>
     public static bool IsAwaitedBy(Publication publication, bool hasFile) =>
         publication.OnDisk is not null || (hasFile && !publication.IsPatient && publication.Type != StatusQuestion.MessageType);
 
-    /// <summary>Takes over the answer to a publisher.</summary>
+    /// <summary>Defers the reply to a publisher until the message is on disk.</summary>
     public void AwaitDisk(Publication publication, EnvelopeBody message)
     {
         var (stream, wanted) = (StreamId.Of(message.Origin, message.Incarnation), publication.OnDisk);
@@ -59,7 +61,7 @@ internal sealed class PeerLog
         Gateway.Flush();
     }
 
-    /// <summary>The peer has stopped, so it cannot hear of any commit.</summary>
+    /// <summary>Fails all waiting publishers, because a stopped peer is not notified of commits.</summary>
     public void FailAll(Exception cause)
     {
         foreach (var waiting in _waiting.Values)

@@ -5,7 +5,8 @@ using HyperToken.Peers;
 namespace HyperToken.Publishing;
 
 /// <summary>
-/// Numbers a broadcast in its caller's thread. A caller that waits for more, such as a file or a count, waits for the actor.
+/// Assigns a broadcast its sequence number on the caller's thread. A caller that needs more, such as a commit or a count of receivers,
+/// waits for the actor.
 /// </summary>
 internal sealed class BroadcastAdmission : IAdmission
 {
@@ -24,7 +25,7 @@ internal sealed class BroadcastAdmission : IAdmission
         messages.SharedCounter = () => Interlocked.Increment(ref _lastNumber);
     }
 
-    /// <summary>The number of contacts that the next pack goes to, or null if they may be others than those of the last one.</summary>
+    /// <summary>The number of contacts that the next pack goes to, or null if they may have changed since the last pack.</summary>
     public int? SentTo
     {
         set => _sentTo = value ?? Unknown;

@@ -8,11 +8,11 @@ using HyperToken.Peers;
 namespace HyperToken.Publishing;
 
 /// <summary>
-/// Gives packs to their links, and asks for the next ones while at least half of them have room. A <c>BroadcastHub</c> would run at
-/// the pace of its slowest reader. Here a slow link overflows its own bounded queue, and its peer fetches the rest by repair.
+/// Writes packs to their links, and signals demand while at least half of those links have capacity. A <c>BroadcastHub</c> would run at the
+/// pace of its slowest reader. Here a slow link overflows its own bounded queue, and its peer fetches the rest by repair.
 /// </summary>
 /// <param name="clock">The peer's clock.</param>
-/// <param name="onFull">Called when demand ends because the links are full, with a way to name further links of that pack.</param>
+/// <param name="onFull">Called when full links cause back-pressure. Its argument adds a further link that carries the same pack.</param>
 /// <param name="onClosed">Called with each frame whose link has closed since the core chose it.</param>
 internal sealed class FanOutSink(PeerClock clock, Action<Action<ILink>> onFull, Action<Contact, Frame> onClosed)
     : GraphStage<SinkShape<OutgoingPacks>>

@@ -1,6 +1,6 @@
 namespace HyperToken.Publishing;
 
-/// <summary>Lets a call end in its caller's thread, before an actor has seen its message.</summary>
+/// <summary>Lets a publish call complete on the caller's thread, before an actor has seen the message.</summary>
 internal interface IAdmission
 {
     /// <summary>

@@ -8,7 +8,7 @@ namespace HyperToken.Publishing;
 /// <summary>An element of a peer's stream: the packs that were ready, each with the links that the core has chosen for it.</summary>
 internal sealed class OutgoingPacks
 {
-    /// <summary>With so little to write, other threads would be no help.</summary>
+    /// <summary>Up to this size, handing the writes to other threads gains nothing.</summary>
     private const int ShortBytes = 4 << 10;
 
     private readonly Lock _lock = new();
@@ -32,7 +32,7 @@ internal sealed class OutgoingPacks
     }
 
     /// <summary>
-    /// Gives the links their frames, unless that is done. The peer's actor does it itself if it cannot wait for the stream.
+    /// Sends the frames to their links, at most once. The peer's actor calls this directly if it cannot wait for the stream.
     /// </summary>
     /// <param name="now">The current time.</param>
     /// <param name="onClosed">Called with each frame whose link has closed since the core chose it.</param>

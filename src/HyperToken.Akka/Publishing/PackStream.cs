@@ -10,8 +10,8 @@ using HyperToken.Peers;
 namespace HyperToken.Publishing;
 
 /// <summary>
-/// The stream that carries a peer's own packs to its links: the peer's actor is its source, and a <see cref="FanOutSink"/> its end.
-/// It has no buffer, so packs are made only when the links can accept them, of everything that waits by then.
+/// The stream that carries a peer's own packs to its links: the peer's actor is its source, and a <see cref="FanOutSink"/> its sink. It has
+/// no buffer, so packs are built only when the links can accept them, from all messages queued by then.
 /// </summary>
 internal sealed class PackStream
 {
@@ -36,7 +36,7 @@ internal sealed class PackStream
     /// <summary>A message from a stream to its peer. A replaced stream may still have notices in the mailbox.</summary>
     internal abstract record Notice(PackStream From) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
-    /// <summary>The links have room for more packs.</summary>
+    /// <summary>The links have capacity for more packs.</summary>
     internal sealed record Demand(PackStream From, Action<OutgoingPacks> Push) : Notice(From);
 
     /// <summary>The links have accepted the last pack, and most of them are full now.</summary>

@@ -5,7 +5,7 @@ using HyperToken.Peers;
 
 namespace HyperToken.Publishing;
 
-/// <summary>A message that somebody wants broadcast, and the way to report to that caller what became of it.</summary>
+/// <summary>A message to broadcast, and the means to report the outcome to the caller.</summary>
 internal abstract class Publication(string type, ReadOnlyMemory<byte> payload)
 {
     public string Type => type;
@@ -16,35 +16,37 @@ internal abstract class Publication(string type, ReadOnlyMemory<byte> payload)
     public string? ClientId { get; init; }
 
     /// <summary>
-    /// Whether it waits as long as it takes. Messages of a relay do, because its clients wait with them. So does the broadcast of a
-    /// selective topic, whose subscribers have the object already.
+    /// Whether the publication waits in the queue without a time-out. A relay's messages do, because back-pressure reaches its clients. So
+    /// does the broadcast of a selective topic, whose subscribers have the object already.
     /// </summary>
     public bool IsPatient { get; set; }
 
     /// <summary>
-    /// The signal that the topics get once the message is published, in order with the broadcasts that arrive from others.
+    /// The signal that the topics get once the message is published, in order with the broadcasts that arrive from other peers.
     /// </summary>
     public NodeSignal? Echo { get; set; }
 
     /// <summary>How many log files the caller waits for, and how long. If null, it waits only for this peer's own, if there is one.</summary>
     public (int Copies, TimeSpan Limit)? OnDisk { get; init; }
 
-    /// <summary>Hears how much of the message other peers have received; null if nobody wants to know.</summary>
+    /// <summary>Receives reports on how much of the message other peers have. Null if the caller wants none.</summary>
     public ProgressReports? Progress { get; init; }
 
-    /// <summary>The message with its number, if it got that in its caller's thread.</summary>
+    /// <summary>The message with its sequence number, if the number was assigned on the caller's thread.</summary>
     public EnvelopeBody? Message { get; set; }
 
-    /// <summary>Whether nobody else has the payload, so that it needs no copy.</summary>
+    /// <summary>Whether the publication is the payload's only owner, so that no copy is needed.</summary>
     public bool OwnsPayload { get; set; }
 
-    /// <summary>Returns the payload for the send buffer. A caller may use its own memory again once its call has ended.</summary>
+    /// <summary>Returns the payload for the send buffer. A caller may reuse its memory once the call has completed.</summary>
     public ReadOnlyMemory<byte> PayloadToKeep() => OwnsPayload ? payload : payload.ToArray();
 
-    /// <summary>Reports to the caller that the message has its number and is on its way to so many contacts. Any thread may call it.</summary>
+    /// <summary>
+    /// Reports to the caller that the message has its sequence number and is on its way to <paramref name="sentTo"/> contacts. Thread-safe.
+    /// </summary>
     public abstract void Succeed(EnvelopeBody message, int sentTo);
 
-    /// <summary>Reports to the caller why the message may not arrive. Any thread may call it.</summary>
+    /// <summary>Reports to the caller why the message may not arrive. Thread-safe.</summary>
     public abstract void Fail(Exception cause);
 }
 
@@ -53,7 +55,7 @@ internal abstract class Publication<TResult>(string type, ReadOnlyMemory<byte> p
 {
     public Task<TResult> Task => Result.Task;
 
-    /// <summary>The caller's code must not go on inside an actor of the peer.</summary>
+    /// <summary>Continuations run asynchronously, so that the caller's code never runs inside one of the peer's actors.</summary>
     protected TaskCompletionSource<TResult> Result { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public sealed override void Fail(Exception cause) => Result.TrySetException(cause);
@@ -71,12 +73,12 @@ internal sealed class ReceiptedPublication(string type, ReadOnlyMemory<byte> pay
     public override void Succeed(EnvelopeBody message, int sentTo) => Result.TrySetResult(new BroadcastReceipt(message.Id, sentTo));
 }
 
-/// <summary>A publication whose caller waits to hear how many peers it has reached, for a limited time.</summary>
+/// <summary>A publication whose caller waits, up to a time-out, for the number of peers reached.</summary>
 internal sealed class AcknowledgedPublication(string type, ReadOnlyMemory<byte> payload, TimeSpan limit) : Publication<ReachKnown>(type, payload)
 {
     public TimeSpan Limit => limit;
 
-    /// <summary>The caller goes on waiting for <see cref="Reached"/>.</summary>
+    /// <summary>The caller keeps waiting for <see cref="Reached"/>.</summary>
     public override void Succeed(EnvelopeBody message, int sentTo)
     {
     }

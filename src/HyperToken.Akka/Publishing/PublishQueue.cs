@@ -7,13 +7,15 @@ using HyperToken.Overlay.Broadcast;
 namespace HyperToken.Publishing;
 
 /// <summary>
-/// Holds publications until the peer's actor, or that of its topics, takes them. While that actor has room, a publication is
-/// <em>admitted</em> and its call ends at once; otherwise it <em>waits</em>, and its caller with it. Any thread may add to the queue, and
-/// only the first publication of a burst wakes the actor. The queue outlives a crash of that actor.
+/// Holds publications until the peer's actor, or the topics' actor, takes them. While that actor has capacity, a publication is
+/// <em>admitted</em> and its call completes at once; otherwise it <em>waits</em>, and so does its caller. Any thread may add to the queue,
+/// and only the first publication of a burst wakes the actor. The queue outlives a crash of that actor.
 /// </summary>
 internal sealed class PublishQueue(PublishSettings settings)
 {
-    /// <summary>The room beyond <c>max-waiting</c> while nothing holds the peer back, for callers that are ahead of it for a moment.</summary>
+    /// <summary>
+    /// Extra capacity beyond <c>max-waiting</c> while there is no back-pressure, for callers that briefly outpace the peer.
+    /// </summary>
     private const int Burst = 1 << 16;
 
     private readonly Lock _lock = new();
@@ -50,12 +52,12 @@ internal sealed class PublishQueue(PublishSettings settings)
 
     private int Waiting => _waiting.Count + _patient.Count;
 
-    /// <summary>Publications that gathered during a pause do not count while the peer works them off.</summary>
+    /// <summary>The backlog from a pause does not count against the limit while the peer drains it.</summary>
     private int MaxWaiting => (int)Math.Min(int.MaxValue, (long)settings.MaxWaiting + _backlog);
 
-    /// <summary>Admits a publication, lets it wait, or fails it.</summary>
+    /// <summary>Admits a publication, queues it, or fails it.</summary>
     /// <param name="publication">The publication.</param>
-    /// <param name="isOwed">Whether the topics have accepted it before. Then a peer that is leaving still takes it.</param>
+    /// <param name="isOwed">Whether the topics have already accepted the publication. If so, even a leaving peer takes it.</param>
     public void Add(Publication publication, bool isOwed = false)
     {
         IActorRef? peer;
@@ -77,7 +79,7 @@ internal sealed class PublishQueue(PublishSettings settings)
     }
 
     /// <summary>
-    /// Admits publications from now on, as far as there is room and none waits. Call it when everything that was taken has had its effect.
+    /// Admits publications up to the given capacity, unless any are waiting. Call it after all taken publications have been processed.
     /// </summary>
     public void Open(IAdmission admission, PublishRoom room)
     {
@@ -92,7 +94,7 @@ internal sealed class PublishQueue(PublishSettings settings)
             _room = PublishRoom.None;
     }
 
-    /// <summary>Takes the admitted publications, which are older than all that wait. The next call overwrites the list.</summary>
+    /// <summary>Takes the admitted publications, which are older than all waiting ones. The next call overwrites the list.</summary>
     public List<Publication> TakeAdmitted()
     {
         _taken.Clear();
@@ -117,7 +119,9 @@ internal sealed class PublishQueue(PublishSettings settings)
         }
     }
 
-    /// <summary>Returns true if there is nothing to take. Then an actor gets <see cref="Filled"/> as soon as there is.</summary>
+    /// <summary>
+    /// Returns true if there is nothing to take. In that case the actor receives <see cref="Filled"/> as soon as there is.
+    /// </summary>
     public bool TrySleep(IActorRef actor)
     {
         lock (_lock)
@@ -127,14 +131,16 @@ internal sealed class PublishQueue(PublishSettings settings)
         }
     }
 
-    /// <summary>Notes whether the peer has been asked to leave. It still sends what it has, and accepts nothing new.</summary>
+    /// <summary>Records whether the peer has been asked to leave. It still sends its queued messages, and accepts nothing new.</summary>
     public void SetLeaving(bool isLeaving)
     {
         lock (_lock)
             _isLeaving = isLeaving;
     }
 
-    /// <summary>Notes whether full links or late acknowledgements hold the peer back. Then only <c>max-waiting</c> publications may wait.</summary>
+    /// <summary>
+    /// Records whether full links or late acknowledgements cause back-pressure. Then only <c>max-waiting</c> publications may wait.
+    /// </summary>
     public void SetHeldBack(bool isHeldBack)
     {
         lock (_lock)
@@ -150,7 +156,7 @@ internal sealed class PublishQueue(PublishSettings settings)
         }
     }
 
-    /// <summary>Lets all publications wait, however long that takes, while the peer is about to join its network.</summary>
+    /// <summary>Holds all publications, without a time-out, while the peer is about to join its network.</summary>
     public void Pause(bool isPaused)
     {
         lock (_lock)
@@ -196,7 +202,7 @@ internal sealed class PublishQueue(PublishSettings settings)
         else
             _waiting.Enqueue((publication, Stopwatch.GetTimestamp()));
 
-        // Later publications must not overtake it.
+        // Later publications must not overtake this one.
         _room = PublishRoom.None;
         _expiry ??= ExpireAfter(settings.MaxWait);
     }
@@ -209,7 +215,7 @@ internal sealed class PublishQueue(PublishSettings settings)
         return publication.IsPatient || _waiting.Count - MaxWaiting < (_isHeldBack ? 0 : Burst) ? null : Busy();
     }
 
-    /// <summary>The timer is not the actor's, so that callers also hear from a peer that is stuck.</summary>
+    /// <summary>The timer is independent of the actor, so that calls time out even if the peer is stuck.</summary>
     private Timer ExpireAfter(TimeSpan delay) => new(_ => Expire(), state: null, delay, Timeout.InfiniteTimeSpan);
 
     private void Expire()

@@ -14,8 +14,8 @@ using HyperToken.Peers;
 namespace HyperToken.Publishing;
 
 /// <summary>
-/// Answers the demand of a peer's <see cref="PackStream"/>, inside the peer's actor. It hands what waits in the
-/// <see cref="PublishQueue"/> to the core, which numbers, packs and routes it, and pushes the frames that come out into the stream.
+/// Meets the demand of a peer's <see cref="PackStream"/>, inside the peer's actor. It hands the messages in the <see cref="PublishQueue"/>
+/// to the core, which numbers, packs and routes them. It then pushes the resulting frames into the stream.
 /// </summary>
 internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, LinkBook links, IActorRef self, IPeerOutput output, ILoggingAdapter log)
     : IPeerOutput
@@ -35,19 +35,19 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
     private OutgoingPacks _pushed = new();
     private bool _hasMore;
 
-    /// <summary>Whether messages are on their way through the stream, with nothing to hold them back.</summary>
+    /// <summary>Whether messages are on their way through the stream, without back-pressure.</summary>
     public bool IsFlowing => _stream is not null && (_lastNotice is null || _hasMore);
 
-    /// <summary>Whether every own message has left.</summary>
+    /// <summary>Whether all of this peer's messages have been sent.</summary>
     public bool IsAllSent => _queue.Count == 0 && peer.Unsent == 0;
 
-    /// <summary>Whether nothing waits, and all receivers have acknowledged.</summary>
+    /// <summary>Whether the queue is empty, and all receivers have acknowledged.</summary>
     public bool IsAllAcknowledged => _queue.Count == 0 && peer.IsAllAcknowledged;
 
-    /// <summary>The time at which <see cref="Continue"/> has to be called, unless a message comes before.</summary>
+    /// <summary>The time at which <see cref="Continue"/> has to be called, unless a message arrives first.</summary>
     public Instant NextDeadline => _lastNotice is PackStream.Demand ? peer.PackDueAt : Instant.Never;
 
-    /// <summary>A link with room has half of its queue left, and an element must not overflow that.</summary>
+    /// <summary>A link that reports capacity has half of its queue free, and one element must fit into that half.</summary>
     private bool IsElementFull => _packs.Bytes >= Math.Min(ElementBytes, blueprint.Settings.Link.QueueBytes / 4)
         || _packs.Count >= Math.Max(1, blueprint.Settings.Link.QueueFrames / 4);
 
@@ -56,7 +56,8 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
         : peer.RoomToPublish(blueprint.Settings.Publish);
 
     /// <summary>
-    /// Hands the core the messages whose calls have ended. Call it before every message, so that no request of a caller overtakes them.
+    /// Passes the admitted messages to the core. Call it before the actor handles any message, so that a caller's later request cannot
+    /// overtake them.
     /// </summary>
     public void TakeAdmitted()
     {
@@ -76,7 +77,7 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
         TakeAdmitted();
     }
 
-    /// <summary>Notes that the next pack may go to other contacts than the last one.</summary>
+    /// <summary>Records that the next pack may go to other contacts than the last one.</summary>
     public void OnNeighboursChanged() => _admission.SentTo = null;
 
     public void Handle(PackStream.Notice notice)
@@ -99,7 +100,9 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
         _stream = new PackStream(self, blueprint.Clock, blueprint.Materializer);
     }
 
-    /// <summary>Makes the next packs if the stream wants some. Call it after every message, because each may have made room.</summary>
+    /// <summary>
+    /// Builds the next packs if the stream has demand. Call it after every actor message, because each may have freed capacity.
+    /// </summary>
     public void Continue(Instant now)
     {
         if (_lastNotice is PackStream.Demand demand)
@@ -112,7 +115,7 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
         if (_lastNotice is not null && _queue.IsHeldBack == room.IsLeft)
             _queue.SetHeldBack(!room.IsLeft);
 
-        // Otherwise the next demand or acknowledgement brings the next turn.
+        // Otherwise the next demand or acknowledgement triggers the next turn.
         _hasMore = _lastNotice is PackStream.Demand && room.IsLeft && !_queue.TrySleep(self);
         if (_hasMore)
             self.Tell(PublishQueue.Filled.Instance);
@@ -158,7 +161,7 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
         }
         catch (Exception crash)
         {
-            // It has left the queue and may not be in the pack yet, so nobody else would answer its caller.
+            // The publication has left the queue and may not be in the pack yet, so nothing else would answer its caller.
             publication.Fail(PeerApplication.Failure(crash).Cause);
             throw;
         }
@@ -182,7 +185,7 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
         if (publication.Progress is not { } progress)
             return;
 
-        // This caller is promised that the links have the message.
+        // A call with progress reports completes only after the links have the message.
         SendAtOnce(now);
         if (peer.IsSending(message.Id))
             _progress.Add(message.Id, progress);
@@ -222,7 +225,7 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
 
     void IPeerOutput.Deliver(EnvelopeBody body, int hops) => output.Deliver(body, hops);
 
-    /// <summary>Gives the links what has its number, without waiting for the stream.</summary>
+    /// <summary>Sends all messages that have a sequence number to the links, without waiting for the stream.</summary>
     public void SendAtOnce(Instant now)
     {
         _pushed.Send(now, output.Send);
@@ -238,7 +241,7 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
             full.AddLink(link);
     }
 
-    /// <summary>Ends the stream, and fails the calls whose answer cannot come any more. The queue stays as it is.</summary>
+    /// <summary>Ends the stream, and fails the calls that can no longer complete. The queue stays as it is.</summary>
     public void Stop(Exception cause)
     {
         _stream?.Stop();

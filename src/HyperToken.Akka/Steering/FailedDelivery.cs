@@ -5,7 +5,7 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Topics;
 
 /// <summary>
-/// A message that is parked, or that has failed and will come again. Its content is at hand only while its subscription runs.
+/// A message that is parked, or that has failed and will be redelivered. Its content is available only while its subscription runs.
 /// </summary>
 public sealed record FailedDelivery
 {
@@ -15,7 +15,7 @@ public sealed record FailedDelivery
     /// <summary>The number of attempts that have failed.</summary>
     public int Attempts { get; init; }
 
-    /// <summary>The reason of the last failure.</summary>
+    /// <summary>The reason for the last failure.</summary>
     public string Cause { get; init; } = "";
 
     /// <summary>Whether it waits for an operator.</summary>
@@ -24,19 +24,19 @@ public sealed record FailedDelivery
     /// <summary>The topic that it was published to, or null.</summary>
     public string? Topic { get; init; }
 
-    /// <summary>The time by its publisher's clock, or null.</summary>
+    /// <summary>The time of publication by the publisher's clock, or null.</summary>
     public DateTimeOffset? PublishedAt { get; init; }
 
-    /// <summary>The name of the object's type, as its publisher has written it, or null.</summary>
+    /// <summary>The type name that the publisher gave the object, or null.</summary>
     public string? MessageType { get; init; }
 
     /// <summary>The object, or null if it is too long for <see cref="Content"/> or this node cannot read it.</summary>
     public object? Message { get; init; }
 
-    /// <summary>The first 16 KiB of the bytes that its serializer has written. The subscription keeps them all.</summary>
+    /// <summary>The first 16 KiB of the serialized object. The subscription retains the whole object.</summary>
     public ReadOnlyMemory<byte> Content { get; init; }
 
-    /// <summary>The number of all those bytes.</summary>
+    /// <summary>The full length of the serialized object, in bytes.</summary>
     public int ContentLength { get; init; }
 
     internal static FailedDelivery Of(FailedMessage failed, TopicReader? reader)

@@ -12,7 +12,7 @@ internal sealed class SubscriptionAdmin : ISubscriptionAdmin
     private readonly TopicReader? _reader;
 
     /// <param name="peer">The peer.</param>
-    /// <param name="reader">Reads the objects of failed messages, or null to leave them as bytes.</param>
+    /// <param name="reader">Deserializes the objects of failed messages, or null to leave them as bytes.</param>
     public SubscriptionAdmin(HyperTokenPeer peer, TopicReader? reader) => (_peer, _reader) = (peer, reader);
 
     public async Task<IReadOnlyList<SubscriptionStatus>> ListAsync() => (await SurveyAsync().ConfigureAwait(false)).Subscriptions;
@@ -34,7 +34,7 @@ internal sealed class SubscriptionAdmin : ISubscriptionAdmin
 
     public Task DeleteAsync(SubscriptionId subscription) => AskAsync<object>(new DeleteSubscription(NameOf(subscription)));
 
-    /// <summary>Also names the members of the cluster that have not answered.</summary>
+    /// <summary>Lists the subscriptions, and the cluster members that have not responded.</summary>
     public async Task<(IReadOnlyList<SubscriptionStatus> Subscriptions, IReadOnlyList<string> Unheard)> SurveyAsync()
     {
         var result = await AskAsync<SurveyResult>(new SurveySubscriptions()).ConfigureAwait(false);

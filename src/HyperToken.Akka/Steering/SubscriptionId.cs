@@ -2,7 +2,7 @@ using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Topics;
 
-/// <summary>Names a named subscription or a group for an <see cref="ISubscriptionAdmin"/>.</summary>
+/// <summary>Identifies a named subscription or a group for an <see cref="ISubscriptionAdmin"/>.</summary>
 public sealed record SubscriptionId
 {
     private SubscriptionId(string topic, string name)
@@ -24,12 +24,12 @@ public sealed record SubscriptionId
     /// <summary>Whether the topic is a pattern. <c>SubscribeNamed</c> and <c>SubscribeGroup</c> take any name as a single topic.</summary>
     public bool IsPattern { get; init; }
 
-    /// <summary>The name of the node that a named subscription belongs to. Null means this one, or a group.</summary>
+    /// <summary>The name of the node that a named subscription belongs to. Null means this node, or a group.</summary>
     public string? Node { get; init; }
 
-    /// <summary>Names a group.</summary>
+    /// <summary>Identifies a group.</summary>
     public static SubscriptionId Group(string topic, string group) => new(topic, group) { IsGroup = true };
 
-    /// <summary>Names a named subscription of this node. Set <see cref="Node"/> for another one's.</summary>
+    /// <summary>Identifies a named subscription of this node. Set <see cref="Node"/> for a subscription of another node.</summary>
     public static SubscriptionId Named(string topic, string name) => new(topic, name);
 }

@@ -3,31 +3,34 @@ using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Topics;
 
-/// <summary>A named subscription or a group as it was at one moment.</summary>
+/// <summary>A snapshot of a named subscription or a group.</summary>
 public sealed record SubscriptionStatus
 {
-    /// <summary>Its name.</summary>
+    /// <summary>Identifies the subscription.</summary>
     public required SubscriptionId Id { get; init; }
 
     /// <summary>Whether it has a subscriber, or a member.</summary>
     public bool HasSubscriber { get; init; }
 
-    /// <summary>The node that runs it, or null if none does or if that is out of reach.</summary>
+    /// <summary>The node that runs it, or null if none does or if the node is unreachable.</summary>
     public string? RunsOn { get; init; }
 
-    /// <summary>The broadcasts that it has yet to confirm or pass over. Those of other topics count until it has passed them.</summary>
+    /// <summary>
+    /// The backlog: the number of broadcasts still to be confirmed or skipped. Broadcasts of other topics count until the subscription has
+    /// read past them.
+    /// </summary>
     public long Behind { get; init; }
 
-    /// <summary>The age of the oldest of them.</summary>
+    /// <summary>The age of the oldest broadcast in the backlog.</summary>
     public TimeSpan Delay { get; init; }
 
-    /// <summary>The number of messages that have failed and will come again.</summary>
+    /// <summary>The number of messages that have failed and will be redelivered.</summary>
     public int Failing { get; init; }
 
     /// <summary>The number of parked messages.</summary>
     public int Parked { get; init; }
 
-    /// <summary>Whether failed or parked messages hold up the others.</summary>
+    /// <summary>Whether failed or parked messages block later messages.</summary>
     public bool IsStalled { get; init; }
 
     /// <summary>Whether its subscriber has kept a message for two time-outs, without confirming or failing it.</summary>
