@@ -22,7 +22,7 @@ internal sealed record FileKind(string Name, long Application, long Format, stri
 
     /// <summary>The application id spells "HTlg".</summary>
     public static readonly FileKind Log = new(
-        "log file", 0x48546C67, Format: 1, "Stop the peer, move the file away with its -wal file, and start again: the peer fetches what others keep.",
+        "log file", 0x48546C67, Format: 1, "Stop the peer, move the file away with its -wal file, and start again: the peer fetches the messages that other peers retain.",
         (message, cause) => new LogFileException(message, cause));
 
     /// <summary>The statements that mark a new file.</summary>
@@ -57,10 +57,10 @@ internal sealed record FileKind(string Name, long Application, long Format, stri
         SQLITE_NOTADB => "it holds something else. Name another file.",
         SQLITE_CORRUPT => $"it is damaged. {IfDamaged}",
         SQLITE_ERROR or SQLITE_CONSTRAINT => $"it is damaged, or another program has changed it. {failure.Message} {IfDamaged}",
-        SQLITE_FULL => "the disk is full. Make room on it.",
-        SQLITE_IOERR => "the system reports an I/O error. Check that the disk works and has room.",
+        SQLITE_FULL => "the disk is full. Free some space.",
+        SQLITE_IOERR => "the system reports an I/O error. Check that the disk works and has free space.",
         SQLITE_CANTOPEN when !Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(path))) => "its folder is not there. Create it.",
-        SQLITE_CANTOPEN => "the system does not open it. Check that this user may write to the file and its folder, and that the disk has room.",
+        SQLITE_CANTOPEN => "the system cannot open it. Check that this user may write to the file and its folder, and that the disk has free space.",
         SQLITE_READONLY => "it is read-only. Let this user write to the file and its folder.",
         null when failure is UnauthorizedAccessException => "its folder is read-only. Let this user write to the file and its folder.",
         _ => failure.Message,

@@ -36,7 +36,7 @@ internal sealed class HeadTable(Statements sql, Action<string> onDamage)
             if (ChecksumOf(head) == rows.Integer(9))
                 heads.Add(head);
             else
-                onDamage("how far a publisher has come");
+                onDamage("the latest sequence number of a publisher");
         }
 
         return heads;

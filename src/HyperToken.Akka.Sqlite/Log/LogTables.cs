@@ -87,7 +87,7 @@ internal sealed class LogTables
         foreach (var limit in limits)
         {
             MayHaveDroppedCursors = true;
-            _warn("cursor dropped", $"keeps at most {limit}, and has dropped the one that was saved longest ago.");
+            _warn("cursor dropped", $"keeps at most {limit}, and has dropped the least recently saved one.");
         }
     }
 

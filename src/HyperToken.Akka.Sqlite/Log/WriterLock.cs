@@ -27,7 +27,7 @@ internal sealed class WriterLock : IDisposable
     {
         _isGone = _isGone || _connection.HasMoved() || !File.Exists($"{_path}-wal");
         if (_isGone)
-            throw FileKind.Log.Unusable(_path, "it or its -wal file was deleted, moved or replaced. Restart the peer: it fetches what others keep.");
+            throw FileKind.Log.Unusable(_path, "it or its -wal file was deleted, moved or replaced. Restart the peer: it fetches the messages that other peers retain.");
     }
 
     public void Dispose() => _lock.Dispose();

@@ -91,7 +91,7 @@ internal sealed class NamedSubscriber(HyperTokenPeer peer, TopicsHandle? topics,
         {
             Peer.Extension.Limits.WarnOf(
                 nameof(NamedSubscriber),
-                "Named subscriptions outside a cluster forget their place when the process ends, unless hypertoken.log.path names a file.");
+                "Named subscriptions outside a cluster lose their cursor when the process ends, unless hypertoken.log.path names a file.");
         }
 
         var (clock, self) = (Peer.Extension.Clock, new HostRef(this));

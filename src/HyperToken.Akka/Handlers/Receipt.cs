@@ -45,8 +45,8 @@ internal sealed class Receipt(Subscriber subscriber, Attempt attempt)
         {
             subscriber.Peer.Extension.Limits.WarnOf(
                 $"hangs {subscriber.Key}",
-                $"The handler of {subscriber.Key} is still at message {Incoming.Stamp}, although that attempt was cancelled. " +
-                "It takes no other in its place, and later messages with the same key wait.");
+                $"The handler of {subscriber.Key} is still handling message {Incoming.Stamp}, although that attempt was cancelled. " +
+                "It keeps its concurrency slot, and later messages with the same key wait.");
         }
 
         // Unlike Cancel, CancelAsync does not throw the exceptions of the application's callbacks here.

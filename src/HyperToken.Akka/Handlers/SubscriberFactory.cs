@@ -26,7 +26,7 @@ internal sealed class SubscriberFactory<T>
         if (options is { Name: not null, Group: not null })
             throw new ArgumentException("A subscription has a name or a group, and not both.", nameof(options));
         if (!TopicPattern.IsValid(topic) && topic.Split('.').Any(word => word is "*" or ">"))
-            throw new ArgumentException($"'{topic}' is no pattern. A pattern has {TopicPattern.Form}.", nameof(topic));
+            throw new ArgumentException($"'{topic}' is not a valid pattern. A pattern has {TopicPattern.Form}.", nameof(topic));
         if (!IsPlain)
             NamedSubscriber.CheckName(LoggedName, nameof(topic));
         if ((options.Name ?? options.Group) is { } name)

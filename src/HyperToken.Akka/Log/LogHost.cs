@@ -115,9 +115,9 @@ internal sealed class LogHost : ComponentHost
 
         log.Info("{Subject} {Outcome}", subject, sought.Origin switch
         {
-            SubscriptionOrigin.Cursor => "goes on from its cursor",
-            SubscriptionOrigin.Rewound => "goes on from the time to which an operator has rewound it",
-            SubscriptionOrigin.LateCursor => "has found its earlier cursor, and goes back for the messages that it has skipped",
+            SubscriptionOrigin.Cursor => "resumes from its cursor",
+            SubscriptionOrigin.Rewound => "resumes from the time to which an operator has rewound it",
+            SubscriptionOrigin.LateCursor => "has found its earlier cursor, and replays the messages that it has skipped",
             _ => "has no earlier cursor, and begins anew",
         });
     }

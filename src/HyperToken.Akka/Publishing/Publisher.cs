@@ -95,7 +95,7 @@ internal sealed class Publisher(PeerBlueprint blueprint, PeerComponent peer, Lin
             return;
         }
 
-        log.Error(ended.Cause, "The stream of broadcasts of peer {0} has failed, and starts again. Repair brings its last messages",
+        log.Error(ended.Cause, "The stream of broadcasts of peer {0} has failed, and starts again. Repair delivers its last messages",
             peer.Self.Id.ShortId);
         _stream = new PackStream(self, blueprint.Clock, blueprint.Materializer);
     }

@@ -180,7 +180,7 @@ internal sealed class LogComponent : INodeComponent
     {
         if (_handOver.HasFailed && _file is null)
             _context.Warn(nameof(HandOver),
-                "This node stops before another one has taken over its messages and cursors. Subscriptions that are away may miss some.");
+                "This node stops before another one has taken over its messages and cursors. Offline subscriptions may miss messages.");
 
         foreach (var subscription in _subscriptions.All)
             subscription.SaveLast();

@@ -98,7 +98,7 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarnin
                 return false;
 
             warn("too large", $"leaves out a message of {batch.Entries[0].Bytes.Length} bytes, which is too large for the full disk. " +
-                "Make room on it.");
+                "Free some space.");
             return true;
         }
     }
@@ -133,7 +133,7 @@ internal sealed class BatchWriter(LogTables tables, DiskSpace space, StoreWarnin
 
         _warnedAt = now;
         warn("full disk", $"is on a full disk, so it deletes its oldest messages and keeps only {space.FileBytes >> 10} KiB, " +
-            "less than keep-bytes. Make room on the disk, or lower hypertoken.log.keep-bytes.");
+            "less than keep-bytes. Free disk space, or lower hypertoken.log.keep-bytes.");
     }
 
     /// <summary>Returns an upper estimate of the space that a batch takes. A row can waste its own size, but at most a page.</summary>

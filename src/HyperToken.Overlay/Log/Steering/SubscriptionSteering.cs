@@ -17,7 +17,7 @@ internal sealed class SubscriptionSteering(
     /// </summary>
     private const ulong VersionLead = 60_000_000;
 
-    private const string NoAnswer = "The node that runs it has not answered. List the subscriptions to see whether it has done it.";
+    private const string NoAnswer = "The node that runs the subscription has not answered. List the subscriptions to check the result.";
 
     public void Handle(SteeringRequest request) => survey.Begin(result =>
     {
@@ -26,7 +26,7 @@ internal sealed class SubscriptionSteering(
         else if (result.Subscriptions.FirstOrDefault(each => each.Info.Name.Equals(name)) is { } found)
             CarryOut(about, found);
         else
-            Refuse(request, $"No node in reach knows the {name.Describe()}.");
+            Refuse(request, $"No reachable node knows the {name.Describe()}.");
     });
 
     /// <summary>Responds to another node's log. That node may see and change only the subscriptions whose cursors it may keep.</summary>
@@ -52,7 +52,7 @@ internal sealed class SubscriptionSteering(
                 ReadFailed(request, source, messages => context.Answer(request.Caller, messages));
                 break;
             case var _ when info.SeemsToRun:
-                Refuse(request, $"The {info.Name.Describe()} seems to run on a node that is out of reach, or of an earlier version.");
+                Refuse(request, $"The {info.Name.Describe()} seems to run on a node that is unreachable or runs an earlier version.");
                 break;
             case SteerMessages when !info.RunsHere:
                 Refuse(request, $"The {info.Name.Describe()} has no subscriber. Start one, and try again.");
@@ -61,7 +61,7 @@ internal sealed class SubscriptionSteering(
                 Steer(steer, source);
                 break;
             case DeleteSubscription when info.RunsHere && info.State != (uint)SubscriptionState.NoSubscriber:
-                Refuse(request, $"The {info.Name.Describe()} has a subscriber on {found.SourceName}. Stop that first.");
+                Refuse(request, $"The {info.Name.Describe()} has a subscriber on {found.SourceName}. Stop the subscriber first.");
                 break;
             case DeleteSubscription:
                 Replace(request, info, since: context.Now);
@@ -128,7 +128,7 @@ internal sealed class SubscriptionSteering(
             MarkUntil = long.MaxValue,
         };
         keepers.Replace(cursor, [.. survey.Peers], hasAll => context.Answer(request.Caller, hasAll ? null : new SteeringRefused(
-            "Not every node has taken the new cursor. List the subscriptions to see whether it holds, or try again.")));
+            "Not every node has accepted the new cursor. List the subscriptions to check the result, or try again.")));
     }
 
     private void Refuse(NodeRequest request, string reason) => context.Answer(request.Caller, new SteeringRefused(reason));

@@ -41,7 +41,7 @@ internal sealed class DiskCopies(LogContext context, StreamCatalog catalog, LogF
 
     public void Expire() => Fail(
         wait => wait.Deadline <= context.Now,
-        (wait, copies) => new TimeoutException($"The message was published, but only {copies} of {wait.Copies} nodes have it on disk. Do enough run with hypertoken.log.path?"));
+        (wait, copies) => new TimeoutException($"The message was published, but only {copies} of {wait.Copies} nodes have it on disk. Check that enough nodes set hypertoken.log.path."));
 
     public void Advance()
     {

@@ -72,8 +72,8 @@ internal sealed class LogMemory(LogContext context, KeptCursors cursors, LogPart
 
         context.Warn(
             nameof(WarnOfBacklog),
-            $"The backlog of {Backlogs.ReaderOf(unread[0]).Describe()} fills more than half of this node's room for messages. " +
-            "When that is full, the oldest become a gap. Speed up the subscriber, set hypertoken.log.path, " +
+            $"The backlog of {Backlogs.ReaderOf(unread[0]).Describe()} fills more than half of this node's message buffer. " +
+            "When the buffer is full, the oldest messages become a gap. Speed up the subscriber, set hypertoken.log.path, " +
             "or raise the limits in hypertoken.broadcast.repair.");
     }
 

@@ -37,7 +37,7 @@ internal sealed class StreamCatalog(LogContext context)
         {
             context.Counters.Dropped++;
             context.Warn(
-                nameof(MaxStreams), $"The log follows at most {MaxStreams} lives of publishers, and forgets the oldest with its messages.");
+                nameof(MaxStreams), $"The log follows at most {MaxStreams} publisher incarnations, and evicts the oldest with its messages.");
             Forget(All.MinBy(stream => (stream.IsProven, stream.ForgetAt))!);
         }
 

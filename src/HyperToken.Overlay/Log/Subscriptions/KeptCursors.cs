@@ -134,7 +134,7 @@ internal sealed class KeptCursors(LogContext context, LogFile? file)
             _copies.Remove(name);
             (_bytes, _hasDropped) = (_bytes - oldest.Bytes, true);
             context.Counters.Dropped++;
-            context.Warn(nameof(MaxCursors), $"This node keeps too many cursors, and drops that of {name.Describe()}.");
+            context.Warn(nameof(MaxCursors), $"This node keeps too many cursors, and drops the cursor of {name.Describe()}.");
         }
 
         return null;

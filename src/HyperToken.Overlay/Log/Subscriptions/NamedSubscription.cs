@@ -328,7 +328,7 @@ internal sealed class NamedSubscription
         var isDrained = open == 0 || _context.HasCome(_stoppedAt + DrainLimit);
         if (isDrained && !_isDrained && open > 0)
         {
-            _context.Warn($"stop {Key}", $"Subscription {Key} stops with {open} unconfirmed messages, which will come again, marked.");
+            _context.Warn($"stop {Key}", $"Subscription {Key} stops with {open} unconfirmed messages, which will be redelivered as possible duplicates.");
         }
 
         if (isDrained && !_isDrained)

@@ -130,7 +130,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
                 Remove(delivery, isWithdrawn: false);
                 context.Counters.Dropped++;
                 context.Warn("parks without a name", $"A reader of '{key.ShownTopic}' drops message {delivery.Stamp}, " +
-                    $"because only a name or a group can park one. {outcome.Cause}");
+                    $"because only a named subscription or a group can park messages. {outcome.Cause}");
                 break;
             case OutcomeKind.Failed or OutcomeKind.Parked:
                 OnFailed(delivery, outcome);
@@ -181,9 +181,9 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
     private static string Describe(LogGap gap) => gap switch
     {
         { Last: 0, Publisher: { } publisher } =>
-            $"may have missed the last messages of {publisher.ShortId}, which has ended while no node heard it",
+            $"may have missed the last messages of {publisher.ShortId}, which stopped while no node could reach it",
         { Last: 0 } => "has missed an unknown number of broadcasts, which no peer keeps any more",
-        { First: 0 } => $"has missed {gap.Last} objects that {gap.Publisher?.ShortId} has dropped before it heard of the subscription",
+        { First: 0 } => $"has missed {gap.Last} objects that {gap.Publisher?.ShortId} has dropped before it learned of the subscription",
         _ => $"has missed broadcasts {gap.First} to {gap.Last} of {gap.Publisher?.ShortId ?? "a publisher"}, which no peer keeps any more",
     };
 
@@ -219,7 +219,7 @@ internal sealed class SubscriberChannel(LogContext context, SubscriptionKey key,
             window.IsFullOfParked ? ("full", "is parked, and the subscription stops until parked messages are retried or skipped")
             : delivery.IsParked ? ("parked", "is parked")
             : IsStalled ? ("stalled", "holds up later ones until it succeeds or is skipped")
-            : ("failed", FormattableString.Invariant($"comes again in {outcome.Pause.TotalSeconds:0.###} s"));
+            : ("failed", FormattableString.Invariant($"will be redelivered in {outcome.Pause.TotalSeconds:0.###} s"));
         context.Warn(
             $"{kind} {key}", $"Message {stamp} of subscription {key} has failed in attempt {attempts}, and {news}. {outcome.Cause}");
     }

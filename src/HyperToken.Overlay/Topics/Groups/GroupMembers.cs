@@ -69,7 +69,7 @@ internal sealed class GroupMembers(TopicContext context, IRouterOutput output, S
         else if (!task.Dispatcher.HasWorkers && outcome.Kind is OutcomeKind.Failed or OutcomeKind.Parked or OutcomeKind.Unreadable)
         {
             context.Warn($"failed {task.Group}",
-                $"A message of {task.Group} has failed or is unreadable here, and comes again. Its dispatcher " +
+                $"A message of {task.Group} has failed or is unreadable here, and will be redelivered. Its dispatcher " +
                 $"{task.Dispatcher.Name} runs an earlier version, which neither counts attempts nor parks. {outcome.Cause}");
             var pause = outcome.Kind == OutcomeKind.Parked ? context.Log.ConfirmTimeout : outcome.Pause;
             _delayed.Enqueue((task, outcome.Kind == OutcomeKind.Unreadable ? Outcome.Returned : Outcome.Abandoned),

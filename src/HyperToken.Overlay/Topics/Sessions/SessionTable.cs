@@ -109,7 +109,7 @@ internal sealed class SessionTable(TopicContext context, IRouterOutput output, I
 
         if (!session.OnPacket(packet, item => handler.OnItem(node, item)))
         {
-            context.Drop(1, nameof(OnPacket), $"Node {node.Name} has sent bytes that are no messages, and is ignored for a while.");
+            context.Drop(1, nameof(OnPacket), $"Node {node.Name} has sent malformed data, and is ignored for a while.");
             RemoveForGood(node, hasLeft: false);
         }
         else if (packet.IsLast)
