@@ -10,10 +10,10 @@ internal static class ClaimMessage
     /// <summary>The longest claim has 5,464 characters for its value, and about 400 for all other fields.</summary>
     private const int MaxBytes = 8192;
 
-    /// <summary>The largest integer for which JavaScript has no second one that is equal to it.</summary>
+    /// <summary>JavaScript's <c>Number.MAX_SAFE_INTEGER</c>.</summary>
     private const double MaxRequest = 9_007_199_254_740_991;
 
-    /// <summary>Reads the number by which the client recognizes the answer; null if there is none.</summary>
+    /// <summary>Reads the number by which the client correlates the response; null if there is none.</summary>
     public static double? ReadRequest(ClientMessage message) =>
         ModuleMessage.TryOpen(message, MaxBytes, out var fields) ? ModuleMessage.ReadNumber(fields, "request"u8, MaxRequest) : null;
 
@@ -22,7 +22,7 @@ internal static class ClaimMessage
         ModuleMessage.TryOpen(message, MaxBytes, out var fields) ? ReadId(fields) : null;
 
     /// <summary>Reads a claim. Its signature is not verified.</summary>
-    /// <returns>Null if a field is missing or wrong.</returns>
+    /// <returns>Null if a field is missing or invalid.</returns>
     public static Claim? ReadClaim(ClientMessage message)
     {
         if (!ModuleMessage.TryOpen(message, MaxBytes, out var fields) || !ModuleMessage.TryFind(ref fields, "claim"u8))
@@ -41,7 +41,7 @@ internal static class ClaimMessage
     /// <summary>Answers a request.</summary>
     /// <param name="type">The type of the request.</param>
     /// <param name="request">The number of the request.</param>
-    /// <param name="result">What the keepers say.</param>
+    /// <param name="result">The result from the keepers.</param>
     public static ServerMessage Answer(string type, double request, ClaimResult result)
     {
         var writer = Begin(type, request);
@@ -60,14 +60,14 @@ internal static class ClaimMessage
         return End(writer);
     }
 
-    /// <summary>Answers a request that only needed to be received.</summary>
+    /// <summary>Acknowledges a request that has no result.</summary>
     public static ServerMessage Answer(string type, double request) => End(Begin(type, request));
 
     /// <summary>Answers a request that has failed.</summary>
     /// <param name="type">The type of the request.</param>
     /// <param name="request">The number of the request.</param>
     /// <param name="error">The reason in one line.</param>
-    /// <param name="retryAfter">The time after which the client may ask again, or null if that is pointless.</param>
+    /// <param name="retryAfter">The time after which the client may retry, or null if a retry is pointless.</param>
     public static ServerMessage Failure(string type, double request, string error, TimeSpan? retryAfter = null)
     {
         var writer = Begin(type, request);
@@ -82,7 +82,7 @@ internal static class ClaimMessage
         return End(writer);
     }
 
-    /// <summary>Tells of two claims that contradict each other.</summary>
+    /// <summary>Reports two claims that contradict each other.</summary>
     public static ServerMessage Contradiction(Claim first, Claim second)
     {
         var writer = new JsonWriter(1024);

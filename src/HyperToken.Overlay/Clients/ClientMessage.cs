@@ -63,10 +63,10 @@ public sealed class ClientMessage
     /// </summary>
     internal IReadOnlySet<string>? DirectPeerIds { get; init; }
 
-    /// <summary>The numbers by which relays order a member's broadcasts, or null if the message is no post.</summary>
+    /// <summary>The numbers by which relays order a member's broadcasts, or null if the message is not a post.</summary>
     internal PostNumbers? Post { get; init; }
 
-    /// <summary>The application's answer to a request for a room, or null if nobody was asked.</summary>
+    /// <summary>The application's decision on a room request, or null if the application was not asked.</summary>
     internal RoomPermit? Permit { get; private set; }
 
     /// <summary>Detects a message's format from its first byte, even if the message is unreadable.</summary>
@@ -87,7 +87,7 @@ public sealed class ClientMessage
         ReadOnlyMemory<byte> bytes, [NotNullWhen(true)] out ClientMessage? message, int maxBytes = DefaultMaxBytes) =>
         TryRead(bytes, maxBytes, hasModule: false, out message);
 
-    /// <summary>Reads a message like the other method, with the fields that only clients with <c>hypertoken.js</c> use.</summary>
+    /// <summary>Reads a message in either format, including the fields that only clients with <c>hypertoken.js</c> use.</summary>
     /// <param name="bytes">The content of one WebSocket message. It must not change while the message is in use.</param>
     /// <param name="maxBytes">The limit for the MessagePack of a compressed message, in bytes.</param>
     /// <param name="hasModule">Whether the sender uses <c>hypertoken.js</c>. If not, these fields are forwarded like any other.</param>
@@ -130,7 +130,9 @@ internal struct EnvelopeFields
     /// <summary>Longer texts are not room codes, which have nine characters.</summary>
     public const int MaxRoomCodeLength = 64;
 
-    /// <summary>Browsers connect to far fewer. Clients that are named beyond the limit get the message twice, and drop one.</summary>
+    /// <summary>
+    /// Browsers connect to far fewer peers. Clients listed beyond the limit get the message twice, and drop the duplicate.
+    /// </summary>
     public const int MaxDirectPeers = 1000;
 
     public string? Type;

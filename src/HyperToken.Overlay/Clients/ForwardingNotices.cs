@@ -1,6 +1,6 @@
 namespace HyperToken.Overlay.Clients;
 
-/// <summary>Writes what a relay tells pages that forward for each other (docs/browser-protocol.md).</summary>
+/// <summary>Writes the relay's notices for pages that forward broadcasts to each other (docs/browser-protocol.md).</summary>
 internal static class ForwardingNotices
 {
     /// <summary>Tells a page to connect to another.</summary>
@@ -21,7 +21,7 @@ internal static class ForwardingNotices
         return writer.ToMessage();
     }
 
-    /// <summary>Takes the place of a payload that the page gets from its parent, and names the links on which to pass it on.</summary>
+    /// <summary>Announces a payload that the page will receive from its parent, and names the links on which to forward it.</summary>
     public static ServerMessage Expect(long payload, int length, string hash, IEnumerable<long> links)
     {
         var writer = Begin("expect"u8, payload);
@@ -30,7 +30,7 @@ internal static class ForwardingNotices
         return End(writer, links);
     }
 
-    /// <summary>Says that the next message is a payload, and names the links on which to pass it on.</summary>
+    /// <summary>Announces that the next message is a payload, and names the links on which to forward it.</summary>
     public static ServerMessage Copy(long payload, IEnumerable<long> links) => End(Begin("copy"u8, payload), links);
 
     private static JsonWriter Begin(ReadOnlySpan<byte> kind, long number)

@@ -2,9 +2,9 @@ using System.Text.Json;
 
 namespace HyperToken.Overlay.Clients;
 
-/// <summary>What a page says about its links to other pages (docs/browser-protocol.md). Any of it can be a lie.</summary>
-/// <param name="Got">The last payload that has come from its parent with the right hash, or 0.</param>
-/// <param name="Events">What has happened on its links.</param>
+/// <summary>A page's report on its links to other pages (docs/browser-protocol.md). All fields are untrusted.</summary>
+/// <param name="Got">The number of the last payload that the page received from its parent with the right hash, or 0.</param>
+/// <param name="Events">The events on its links.</param>
 /// <param name="Statistics">Its measurements, if it has new ones.</param>
 internal sealed record ForwardingReport(long Got, IReadOnlyList<PageLinkEvent> Events, PageStatistics? Statistics)
 {
@@ -12,7 +12,7 @@ internal sealed record ForwardingReport(long Got, IReadOnlyList<PageLinkEvent> E
 
     private const int MaxBytes = 256 << 10;
 
-    /// <summary>Returns null if the message is wrong.</summary>
+    /// <summary>Returns null if the message is malformed.</summary>
     public static ForwardingReport? Read(ClientMessage message) => MemberMessage.Read(message, MaxBytes, root => new ForwardingReport(
         root.GetProperty("got").GetInt64(),
         [.. root.GetProperty("events").EnumerateArray().Select(EventOf)],
@@ -35,7 +35,7 @@ internal sealed record ForwardingReport(long Got, IReadOnlyList<PageLinkEvent> E
         Math.Clamp(fields.GetProperty("loss").GetDouble(), 0, 1));
 }
 
-/// <summary>An event on one link. The text is the signal, or what the browser has said about a failure.</summary>
+/// <summary>An event on one link. The text is the signal, or the browser's description of a failure.</summary>
 internal readonly record struct PageLinkEvent(long Link, PageLinkEventKind Kind, string Text);
 
 internal enum PageLinkEventKind
@@ -46,7 +46,7 @@ internal enum PageLinkEventKind
     Corrupt,
 }
 
-/// <summary>What a page has computed from WebRTC's statistics.</summary>
+/// <summary>Measurements that a page has computed from WebRTC's statistics.</summary>
 /// <param name="Bandwidth">The bytes per second that it sent while it had something to send. Null until it has sent enough.</param>
 /// <param name="Loss">The share of its connectivity checks that got no answer.</param>
 internal readonly record struct PageStatistics(double? Bandwidth, double Loss);

@@ -125,7 +125,7 @@ internal static class JsonEnvelope
 
     private static void RemoveField(in Utf8JsonReader reader, ref SenderScan scan, int last)
     {
-        // Without the first field, the comma behind it would be left over.
+        // Keep the field if it is the first, because removing it would leave a leading comma.
         if (last > 1)
             scan.Remove(last, (int)reader.BytesConsumed);
     }

@@ -4,7 +4,7 @@ using System.Text.Json;
 
 namespace HyperToken.Overlay.Clients;
 
-/// <summary>Reads the fields of a parsed message without ever throwing. Clients write whole messages, so any field can be wrong.</summary>
+/// <summary>Reads the fields of a parsed message without throwing. Messages come from clients, so any field can be invalid.</summary>
 internal static class JsonFields
 {
     private static readonly JsonElement Null = JsonDocument.Parse("null").RootElement;
@@ -24,7 +24,7 @@ internal static class JsonFields
         return found;
     }
 
-    /// <summary>Returns a field if it is a text.</summary>
+    /// <summary>Returns a field if it is a string.</summary>
     public static string? TextOf(JsonElement fields, string name) =>
         FieldOf(fields, name) is { ValueKind: JsonValueKind.String } text ? JsonText.Read(text) : null;
 

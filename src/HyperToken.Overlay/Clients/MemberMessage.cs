@@ -5,7 +5,7 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Clients;
 
-/// <summary>Reads the requests of clients whose room the relays keep (docs/browser-protocol.md). A wrong one is read as null.</summary>
+/// <summary>Parses the requests of room members (docs/browser-protocol.md). A malformed request yields null.</summary>
 internal static class MemberMessage
 {
     /// <summary>In characters of JSON.</summary>
@@ -14,7 +14,7 @@ internal static class MemberMessage
     /// <summary>Enough for the longest <c>me</c>, and a position in each stream.</summary>
     public const int MaxEntryBytes = 256 << 10;
 
-    /// <summary>Pages read values by recursion.</summary>
+    /// <summary>Limited because pages parse values recursively.</summary>
     public const int MaxValueDepth = 512;
 
     private const int MaxWritesBytes = 8 << 20;
@@ -22,7 +22,7 @@ internal static class MemberMessage
     /// <summary>Reads the field <c>member</c> of a request for a room.</summary>
     /// <param name="message">The request.</param>
     /// <param name="entry">The field, or null if the request has none.</param>
-    /// <returns>False if the request is wrong.</returns>
+    /// <returns>False if the request is malformed.</returns>
     public static bool TryReadEntry(ClientMessage message, out RoomEntry? entry)
     {
         var read = Read(message, MaxEntryBytes, root => new[] { root.TryGetProperty("member", out var member) ? EntryOf(member) : null });
@@ -30,7 +30,7 @@ internal static class MemberMessage
         return read is not null;
     }
 
-    /// <summary>Reads the name whose hash a request for a room says its code to be.</summary>
+    /// <summary>Reads the exact name in a room request. The client claims that the room code is the hash of this name.</summary>
     public static string? ReadExactName(ClientMessage message) =>
         Read(message, MaxEntryBytes, root => root.TryGetProperty("name", out var name) ? name.GetString() : null);
 
@@ -48,7 +48,7 @@ internal static class MemberMessage
             new StateEntry { Key = TextOf(entry[0]), Stamp = entry[1].GetDouble(), Value = entry[2].GetString() ?? "" }),
     ];
 
-    /// <summary>Reads positions by the names of their streams.</summary>
+    /// <summary>Reads positions, keyed by stream id.</summary>
     public static Dictionary<ulong, ulong> PlacesOf(JsonElement places) => places.EnumerateObject().ToDictionary(
         place => ulong.Parse(place.Name, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture),
         place => place.Value.GetUInt64());
@@ -86,7 +86,7 @@ internal static class MemberMessage
     private static string TextOf(JsonElement text) =>
         text.ValueKind == JsonValueKind.String ? JsonText.Read(text) : throw new FormatException();
 
-    /// <summary>Parses a request, and returns null if it is too long or <paramref name="read"/> finds a wrong field.</summary>
+    /// <summary>Parses a request. Returns null if it is too long or <paramref name="read"/> finds an invalid field.</summary>
     public static T? Read<T>(ClientMessage message, int maxBytes, Func<JsonElement, T?> read)
         where T : class
     {
@@ -108,25 +108,25 @@ internal static class MemberMessage
     }
 }
 
-/// <summary>A client's request to be a member of a room that the relays keep.</summary>
+/// <summary>A client's request to become a member of a room whose members, state and history the relays keep.</summary>
 /// <param name="Id">The id that its first relay gave it.</param>
 /// <param name="Key">Proves that the id is its own.</param>
-/// <param name="Number">Grows with each such request.</param>
-/// <param name="Stay">The stay that its posts in this room name.</param>
-/// <param name="Profile">Who it is.</param>
+/// <param name="Number">Increases with each request to enter.</param>
+/// <param name="Stay">Numbers the client's visits to rooms. It survives reconnections, and the client's posts carry it.</param>
+/// <param name="Profile">The client's profile.</param>
 internal sealed record RoomEntry(string Id, string Key, ulong Number, ulong Stay, Profile Profile)
 {
-    /// <summary>Whether it wants the member list. Otherwise it gets the number of members.</summary>
+    /// <summary>Whether the client wants the member list. Otherwise it gets the number of members.</summary>
     public bool WantsList { get; init; } = true;
 
-    /// <summary>For how long it wants the state to outlive the last member.</summary>
+    /// <summary>How long the client wants the state to outlive the last member.</summary>
     public TimeSpan KeepState { get; init; }
 
-    /// <summary>Its position in each stream if it comes back to its room, otherwise null.</summary>
+    /// <summary>The client's position in each stream if it is re-entering its room, otherwise null.</summary>
     public IReadOnlyDictionary<ulong, ulong>? Places { get; init; }
 }
 
-/// <summary>The part of a member that it chooses itself.</summary>
+/// <summary>The data that a member supplies about itself.</summary>
 /// <param name="Me">JSON, or empty.</param>
-/// <param name="Rank">The rank that it has, or 0 if the relay is to give it one.</param>
+/// <param name="Rank">The member's current rank, or 0 if the relay should assign one.</param>
 internal sealed record Profile(string Me, double Rank);

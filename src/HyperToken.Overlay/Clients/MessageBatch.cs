@@ -60,11 +60,11 @@ public sealed class MessageBatch
     }
 }
 
-/// <summary>The head of a WebSocket frame that a server sends: a whole message, not masked (RFC 6455, section 5.2).</summary>
+/// <summary>The header of a WebSocket frame that a server sends: a whole message, not masked (RFC 6455, section 5.2).</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class WebSocketHead
 {
-    /// <summary>The maximum length of a head in bytes.</summary>
+    /// <summary>The maximum length of a header in bytes.</summary>
     public const int MaxBytes = 10;
 
     internal const byte Text = 1;
@@ -75,14 +75,14 @@ public static class WebSocketHead
     private const byte Medium = 126;
     private const byte Long = 127;
 
-    /// <summary>Returns the length of the head for a content of some length.</summary>
+    /// <summary>Returns the length of the header for content of the given length.</summary>
     public static int LengthFor(int length) => length <= MaxShort ? ShortBytes : length <= ushort.MaxValue ? MediumBytes : MaxBytes;
 
-    /// <summary>Writes a head.</summary>
-    /// <param name="head">The place to write to.</param>
+    /// <summary>Writes a header.</summary>
+    /// <param name="head">The buffer to write to.</param>
     /// <param name="opcode">The kind of the frame.</param>
     /// <param name="length">The length of the content.</param>
-    /// <returns>The length of the head.</returns>
+    /// <returns>The length of the header.</returns>
     public static int Write(Span<byte> head, byte opcode, int length)
     {
         const byte isLast = 0x80;

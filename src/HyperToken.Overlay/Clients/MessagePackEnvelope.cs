@@ -221,7 +221,7 @@ internal static class MessagePackRepair
         var left = reader.ReadMapHeader() - pairs.Count;
         var head = body.Span[..(int)reader.Consumed].ToArray();
 
-        // Keep the length of the map's head, so that nothing in front of the pairs moves.
+        // Keep the length of the map's header, so that offsets before the removed pairs stay valid.
         for (var (at, count) = (head.Length - 1, left); at >= 0; at--, count >>= 8)
             head[at] = at > 0 ? (byte)count : head.Length == 1 ? (byte)(0x80 | count) : head[0];
 

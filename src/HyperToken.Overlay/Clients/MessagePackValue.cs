@@ -12,7 +12,7 @@ internal static class MessagePackValue
     public const string BadTimestamp = "The message has a timestamp of invalid length.";
 
     /// <summary>Skips one value with everything in it.</summary>
-    /// <param name="reader">The reader. It stands behind the value afterwards, unless an error is returned.</param>
+    /// <param name="reader">The reader. It is positioned after the value, unless an error is returned.</param>
     /// <param name="depth">The number of arrays and maps around the value.</param>
     /// <param name="hasBrokenText">Set to true if the value contains invalid UTF-8, otherwise unchanged.</param>
     /// <returns>A description of the error, or null.</returns>
@@ -77,8 +77,8 @@ internal static class MessagePackValue
         extension.TypeCode != ReservedMessagePackExtensionTypeCode.DateTime || extension.Data.Length is 4 or 8 or 12;
 
     /// <summary>
-    /// Whether the MessagePack package says by this exception that a value is incomplete, starts with the unused type byte, or claims a length of
-    /// more than 2^31.
+    /// Whether this exception from the MessagePack package means that a value is truncated, starts with the unused type byte, or claims a
+    /// length of more than 2^31.
     /// </summary>
     public static bool IsCutShort(Exception exception) =>
         exception is EndOfStreamException or MessagePackSerializationException or ArgumentOutOfRangeException or OverflowException;

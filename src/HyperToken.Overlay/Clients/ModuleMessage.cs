@@ -2,14 +2,16 @@ using System.Text.Json;
 
 namespace HyperToken.Overlay.Clients;
 
-/// <summary>Reads fields that only clients with <c>hypertoken.js</c> use. Their requests are short and rare, so they are read again for this.</summary>
+/// <summary>
+/// Reads fields that only clients with <c>hypertoken.js</c> use. These requests are short and rare, so parsing them twice is cheap.
+/// </summary>
 internal static class ModuleMessage
 {
     private const int MaxBytes = 1024;
     private const int MaxPeers = 1_000_000;
     private static readonly TimeSpan MaxRoundTrip = TimeSpan.FromHours(1);
 
-    /// <summary>Whether a request to enter a room is also one to make it if nobody is in it.</summary>
+    /// <summary>Whether a request to enter a room also asks to create the room if it does not exist.</summary>
     public static bool WantsRoomMade(ClientMessage message)
     {
         if (!TryOpen(message, MemberMessage.MaxEntryBytes, out var fields))
@@ -19,7 +21,7 @@ internal static class ModuleMessage
         return IsTrue(fields, "create"u8) || (TryFind(ref payload, "payload"u8) && IsTrue(payload, "create"u8));
     }
 
-    /// <summary>Reads how a client reaches its peers; null if the message does not say it properly.</summary>
+    /// <summary>Reads how a client reaches its peers; null if the message is malformed.</summary>
     public static ClientPaths? ReadPaths(ClientMessage message)
     {
         if (!TryOpen(message, MaxBytes, out var fields) || !TryFind(ref fields, "payload"u8))
@@ -32,13 +34,13 @@ internal static class ModuleMessage
             : null;
     }
 
-    /// <summary>Reads a number of an object; null if it is missing, negative or too large.</summary>
+    /// <summary>Reads a numeric field; null if it is missing, negative or too large.</summary>
     public static double? ReadNumber(Utf8JsonReader fields, ReadOnlySpan<byte> name, double max) =>
         TryFind(ref fields, name) && fields.TokenType == JsonTokenType.Number && fields.TryGetDouble(out var number) && number >= 0 && number <= max
             ? number
             : null;
 
-    /// <summary>Reads a text of an object; null if it is missing.</summary>
+    /// <summary>Reads a string field; null if it is missing.</summary>
     public static string? ReadText(Utf8JsonReader fields, ReadOnlySpan<byte> name) =>
         TryFind(ref fields, name) && fields.TokenType == JsonTokenType.String ? JsonText.Read(fields) : null;
 
@@ -55,7 +57,7 @@ internal static class ModuleMessage
     }
 
     /// <summary>Moves a reader from the start of an object to the value of one of its fields.</summary>
-    /// <returns>False if the object does not have the field, or is none.</returns>
+    /// <returns>False if the field is missing, or the value is not an object.</returns>
     public static bool TryFind(ref Utf8JsonReader fields, ReadOnlySpan<byte> name)
     {
         if (fields.TokenType != JsonTokenType.StartObject)

@@ -4,12 +4,12 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Clients;
 
 /// <summary>
-/// Writes what relays tell the members of the rooms that they keep (docs/browser-protocol.md). No client can imitate these messages,
-/// because a relay adds <c>fromPeerId</c> to everything that it forwards.
+/// Writes the relay's notices for room members (docs/browser-protocol.md). No client can forge these messages, because a relay adds
+/// <c>fromPeerId</c> to everything that it forwards.
 /// </summary>
 internal static class RoomNotices
 {
-    /// <summary>Enough for the fields around a message or a value.</summary>
+    /// <summary>Enough bytes for the fields around a message or a value.</summary>
     public const int Reserve = 256;
 
     /// <summary>Writes a member, for the list or as an item of the news.</summary>
@@ -33,7 +33,7 @@ internal static class RoomNotices
         return writer.End().ToArray();
     }
 
-    /// <summary>Writes the item for a member that has left. One that is lost has said no goodbye.</summary>
+    /// <summary>Writes the item for a member that has left. A lost member is one that did not leave gracefully.</summary>
     public static ReadOnlyMemory<byte> Left(string id, bool isLost)
     {
         var writer = new JsonWriter(Reserve);
@@ -74,7 +74,7 @@ internal static class RoomNotices
         return writer.End();
     }
 
-    /// <summary>Gives a member the whole state, before it is told that it has entered.</summary>
+    /// <summary>Writes a snapshot of the state, which a member receives just before the response to its room request.</summary>
     public static ServerMessage State(IEnumerable<StateEntry> entries)
     {
         var writer = new JsonWriter(Reserve);
@@ -82,7 +82,7 @@ internal static class RoomNotices
         return writer.ToMessage();
     }
 
-    /// <summary>Tells a member that the relay has not taken its writes, and which entries it has for their keys.</summary>
+    /// <summary>Notifies a member that its writes were rejected, and lists the relay's entries for those keys.</summary>
     public static ServerMessage Refused(string reason, IEnumerable<StateEntry> refused, IEnumerable<StateEntry> valid)
     {
         var writer = new JsonWriter(Reserve);
@@ -125,7 +125,7 @@ internal static class RoomNotices
         writer.Raw("}"u8);
     }
 
-    /// <summary>Adds the number of members, and the id and rank of the oldest.</summary>
+    /// <summary>Adds the number of members, and the id and rank of the host.</summary>
     public static void Census(this JsonWriter writer, int size, MemberState? host)
     {
         writer.Field(",\"size\":"u8, size);
@@ -170,7 +170,7 @@ internal static class RoomNotices
         writer.Raw("]"u8);
     }
 
-    /// <summary>Writes a text after its name, unless it is empty.</summary>
+    /// <summary>Writes a string field, unless the string is empty.</summary>
     public static void Field(this JsonWriter writer, ReadOnlySpan<byte> head, string text)
     {
         if (text.Length == 0)

@@ -8,7 +8,7 @@ internal struct SenderScan
     /// <summary>The place for the sender's id.</summary>
     public SenderSlot Slot { get; private set; }
 
-    /// <summary>The parts to remove, in order. Null if there are none. The slot is where it will be without them.</summary>
+    /// <summary>The parts to remove, in order, or null. The offsets in <see cref="Slot"/> apply after their removal.</summary>
     public List<(int Start, int End)>? Surplus { get; private set; }
 
     /// <summary>Records a key for the sender's id that the client has sent.</summary>
@@ -38,7 +38,7 @@ internal struct SenderScan
             Slot = Moved(otherwise);
     }
 
-    /// <summary>Returns where a slot will be when the parts before it are gone.</summary>
+    /// <summary>Adjusts a slot's offsets for the removed parts before it.</summary>
     private readonly SenderSlot Moved(SenderSlot slot)
     {
         if (Surplus is null)

@@ -121,7 +121,7 @@ internal static class PeerMessage
 /// <summary>Helps to assemble messages from parts of others.</summary>
 internal static class Splicing
 {
-    /// <summary>Copies bytes to the start of a span and advances the span behind them.</summary>
+    /// <summary>Copies bytes to the start of a span and advances the span past them.</summary>
     public static void MoveTo(this scoped ReadOnlySpan<byte> bytes, ref Span<byte> rest)
     {
         bytes.CopyTo(rest);

@@ -18,7 +18,7 @@ public static class ServerNotices
     /// <param name="peerId">The client's id.</param>
     /// <param name="clientCount">The number of clients, this one included.</param>
     /// <param name="relays">Addresses of other relays.</param>
-    /// <param name="isResumed">Whether the client has come back and is the same as before.</param>
+    /// <param name="isResumed">Whether the client has resumed its session.</param>
     internal static ServerMessage Welcome(string peerId, int clientCount, IReadOnlyList<string> relays, bool isResumed = false)
     {
         var welcome = Welcome(peerId, clientCount);
@@ -91,7 +91,7 @@ public static class ServerNotices
     /// <param name="message">The reason in one line.</param>
     public static ServerMessage Error(string message) => Notice("cmd"u8, "error"u8, "message"u8, message);
 
-    /// <summary>Tells a client at which addresses it finds other relays now.</summary>
+    /// <summary>Sends a client the current addresses of other relays.</summary>
     internal static ServerMessage Relays(IReadOnlyList<string> relays)
     {
         var writer = new JsonWriter(512);

@@ -13,18 +13,18 @@ namespace HyperToken.Overlay.Relaying;
 /// <param name="counters">Counts the requests.</param>
 internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, RelayCounters counters)
 {
-    /// <summary>Half of the requests that a peer carries out at a time. The other half is for its application.</summary>
+    /// <summary>Half of the requests that a peer runs concurrently. The other half is reserved for its application.</summary>
     public const int MaxRunning = 32;
 
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<ulong, Request> _running = [];
 
-    // Start at a random number, so that answers from before a crash match no new request.
+    // Start at a random number, so that responses from before a crash match no new request.
     private ulong _lastNumber = secrets();
 
-    /// <summary>Carries out a request.</summary>
-    /// <returns>False if the message is no claim request, or the client does not support claims.</returns>
+    /// <summary>Handles a claim request.</summary>
+    /// <returns>False if the message is not a claim request, or the client does not support claims.</returns>
     public bool TryHandle(RelayClient client, ClientMessage message, RelayTurn turn)
     {
         if (!client.HasClaims || message.Type is not ("relay:claim" or "relay:find" or "relay:contradictions"))
@@ -43,7 +43,7 @@ internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, Rel
         return true;
     }
 
-    /// <summary>Passes on what the keepers of a key have answered.</summary>
+    /// <summary>Sends the keepers' result to the client.</summary>
     public void Answered(ulong number, ClaimResult result)
     {
         if (Finish(number) is { } request)
@@ -57,7 +57,7 @@ internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, Rel
             request.Answer(ClaimMessage.Failure(request.Type, request.Number, reason));
     }
 
-    /// <summary>Tells of two claims that contradict each other.</summary>
+    /// <summary>Notifies the subscribed clients of two claims that contradict each other.</summary>
     public void ReportConflict(Claim first, Claim second)
     {
         ServerMessage? notice = null;
@@ -116,8 +116,8 @@ internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, Rel
         return request;
     }
 
-    /// <param name="Client">Who asks.</param>
-    /// <param name="Type">The type of the request and of its answer.</param>
+    /// <param name="Client">The requesting client.</param>
+    /// <param name="Type">The type of the request and of its response.</param>
     /// <param name="Number">The number that the client has given it.</param>
     private sealed record Request(RelayClient Client, string Type, double Number)
     {
@@ -125,13 +125,13 @@ internal sealed class ClaimRequests(ClientList clients, Func<ulong> secrets, Rel
     }
 }
 
-/// <summary>One client's subscription and rate limit. The limit leaves room for other clients.</summary>
+/// <summary>One client's subscription and rate limit. The limit keeps one client from starving the others.</summary>
 internal sealed class ClaimAccount
 {
-    /// <summary>The number of requests that one client can have at a time.</summary>
+    /// <summary>The maximum number of requests that one client can have in flight.</summary>
     public const int MaxRunning = 8;
 
-    /// <summary>The number of requests that one client may make without a pause. Afterwards, one is admitted in each <see cref="Pause"/>.</summary>
+    /// <summary>The number of requests that one client may make in a burst. After that, one is admitted per <see cref="Pause"/>.</summary>
     public const int Burst = 50;
 
     public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
@@ -139,10 +139,10 @@ internal sealed class ClaimAccount
     /// <summary>The time at which the client has its full burst again.</summary>
     private Instant _refilledAt = Instant.Zero;
 
-    /// <summary>Whether the client wants to hear of contradictions.</summary>
+    /// <summary>Whether the client has subscribed to contradictions.</summary>
     public bool HearsContradictions { get; set; }
 
-    /// <summary>The number of requests that have no answer yet.</summary>
+    /// <summary>The number of requests in flight.</summary>
     public int Running { get; set; }
 
     /// <summary>Decides whether to carry out a request. Refused requests do not count.</summary>

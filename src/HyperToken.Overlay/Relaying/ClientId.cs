@@ -31,7 +31,7 @@ public static class ClientId
             }
         });
 
-    /// <summary>Creates an id that any relay can check against a key, so that the client can prove elsewhere that it is its own.</summary>
+    /// <summary>Derives an id from a key. With the key, the client can prove to any relay that it owns the id.</summary>
     internal static string Create(ulong home, string key)
     {
         var hash = SHA256.HashData(Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{home:x16}{key}")));

@@ -3,7 +3,7 @@ using HyperToken.Overlay.Clients;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// All clients of a relay. Each newcomer is told about every one of them. The notices are kept in pages that newcomers share. Otherwise a
+/// All clients of a relay. Each new client is sent a notice about every other client. The notices are cached in shared batches. Otherwise a
 /// relay with thousands of clients would hold millions of notices when many join at once.
 /// </summary>
 internal sealed class ClientList
@@ -39,7 +39,7 @@ internal sealed class ClientList
         if (!_byId.Remove(client.Id))
             return false;
 
-        // Move the last client to the free place.
+        // Move the last client to the free index.
         var last = _clients[^1];
         Changed(last.Place);
         Changed(client.Place);
@@ -52,7 +52,7 @@ internal sealed class ClientList
         return true;
     }
 
-    /// <summary>Tells a client on the list about all others.</summary>
+    /// <summary>Sends a listed client the notices about all other clients.</summary>
     public void Introduce(RelayClient client)
     {
         for (var page = 0; page < _pages.Count; page++)

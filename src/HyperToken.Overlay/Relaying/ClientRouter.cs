@@ -3,7 +3,7 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>Decides what becomes of the messages of this relay's clients.</summary>
+/// <summary>Routes the messages of this relay's clients.</summary>
 internal sealed class ClientRouter(
     RelaySettings settings,
     ClientList clients,
@@ -32,7 +32,7 @@ internal sealed class ClientRouter(
         HandleInTurn(client, message, turn);
     }
 
-    /// <summary>Lets clients enter rooms that other relays have announced, and handles their messages since they asked to enter.</summary>
+    /// <summary>Decides pending room requests, and then handles the messages that were queued behind them.</summary>
     public void DecideRoomRequests(RelayTurn turn) =>
         requests.Decide(turn.Now, (client, message) => HandleInTurn(client, message, turn));
 
@@ -46,7 +46,7 @@ internal sealed class ClientRouter(
             client.Format = settings.Codec;
     }
 
-    /// <summary>Handles a message, or keeps it while the client waits for a room.</summary>
+    /// <summary>Handles a message, or queues it while the client waits for a room.</summary>
     private void HandleInTurn(RelayClient client, ClientMessage message, RelayTurn turn)
     {
         if (client.Wait is not { } wait)
@@ -91,7 +91,7 @@ internal sealed class ClientRouter(
         var letter = new Letter { Target = target, Client = client.Id, Room = client.Room ?? "" };
         if (client.Member is { } member)
         {
-            // A page without the member list knows others only by their ids, and they may have moved.
+            // A page without the member list addresses members by id, and the member may have moved to another relay.
             letter.Target = rooms.Find(client.Room!)!.Members.Find(target)?.Address ?? target;
             (letter.Author, letter.User) = (member.Id, member.User);
         }

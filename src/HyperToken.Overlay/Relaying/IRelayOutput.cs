@@ -40,7 +40,7 @@ public interface IRelayOutput
     /// </summary>
     /// <param name="number">The number of the request.</param>
     /// <param name="key">The key.</param>
-    /// <param name="claim">The claim, whose signature has been verified, or null if they are only asked.</param>
+    /// <param name="claim">The claim, whose signature has been verified, or null for a query.</param>
     /// <returns>False if the host cannot do this. Then there is no outcome to report.</returns>
     bool TryAskKeepers(ulong number, PeerId key, Claim? claim) => false;
 }

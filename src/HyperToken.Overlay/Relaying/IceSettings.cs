@@ -6,7 +6,7 @@ using HyperToken.Overlay.Clients;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// The STUN and TURN servers by which browsers reach each other directly (ICE). The relay tells them to clients that use
+/// The STUN and TURN servers by which browsers reach each other directly (ICE). The relay sends the list to clients that use
 /// <c>hypertoken.js</c>.
 /// </summary>
 public sealed record IceSettings
@@ -14,7 +14,7 @@ public sealed record IceSettings
     /// <summary>The addresses of the servers, such as <c>stun:stun.example:3478</c> or <c>turn:turn.example?transport=tcp</c>.</summary>
     public IReadOnlyList<string> Servers { get; init; } = [];
 
-    /// <summary>The secret that the TURN servers know, too. It is needed if there are any, and never told to clients.</summary>
+    /// <summary>The secret shared with the TURN servers. It is required if there are any, and is never sent to clients.</summary>
     public string? TurnSecret { get; init; }
 
     /// <summary>The time for which a client may use the TURN servers, above zero. After that it asks for new credentials.</summary>
@@ -70,8 +70,8 @@ public sealed record IceSettings
 }
 
 /// <summary>
-/// A name and a password that a TURN server accepts until a date, although it has never heard of the client. It knows the
-/// secret from which the relay made the password (<c>use-auth-secret</c> of coturn).
+/// Time-limited credentials for a TURN server. The server needs no account for the client, because it shares the secret from which the
+/// relay derives the password (<c>use-auth-secret</c> of coturn).
 /// </summary>
 internal readonly record struct TurnCredentials(string UserName, string Password)
 {
@@ -79,7 +79,7 @@ internal readonly record struct TurnCredentials(string UserName, string Password
     {
         var name = string.Create(CultureInfo.InvariantCulture, $"{expiry.ToUnixTimeSeconds()}:{clientId}");
 
-        // TURN servers know no other hash. As a part of HMAC, SHA-1 is not broken.
+        // TURN servers support no other hash. SHA-1 is still safe within HMAC.
         return new TurnCredentials(name, Convert.ToBase64String(HMACSHA1.HashData(Encoding.UTF8.GetBytes(secret), Encoding.UTF8.GetBytes(name))));
     }
 }

@@ -3,8 +3,8 @@ using HyperToken.Overlay.Clients;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// Answers the requests that only clients with <c>hypertoken.js</c> make, and tells them what only they need to know. For all other
-/// clients these types of messages have no meaning.
+/// Handles the requests and welcome fields that are specific to the <i>module</i>, <c>hypertoken.js</c>. For all other clients these
+/// message types have no special meaning.
 /// </summary>
 internal sealed class ModuleRequests(RelaySettings settings, RelayCounters counters)
 {
@@ -18,7 +18,7 @@ internal sealed class ModuleRequests(RelaySettings settings, RelayCounters count
     /// <summary>The date at the host's time origin.</summary>
     public DateTimeOffset TimeOrigin { get; set; } = DateTimeOffset.UnixEpoch;
 
-    /// <summary>Adds to a client's welcome what only the module needs, and decides whether it takes part in forwarding.</summary>
+    /// <summary>Adds the module's fields to a welcome, and decides whether the client takes part in forwarding.</summary>
     public ServerMessage Complete(ServerMessage welcome, RelayClient client, Instant now)
     {
         if (!client.HasModule && client.Key is null)
@@ -54,8 +54,8 @@ internal sealed class ModuleRequests(RelaySettings settings, RelayCounters count
         return new ServerMessage(MessageFormat.Json, writer.Written);
     }
 
-    /// <summary>Carries out a request.</summary>
-    /// <returns>False if the message is none.</returns>
+    /// <summary>Handles a request.</summary>
+    /// <returns>False if the message is not a request of the module.</returns>
     public bool TryHandle(RelayClient client, ClientMessage message, Instant now)
     {
         if (!client.HasModule || message.Type?.StartsWith(Prefix, StringComparison.Ordinal) != true)
@@ -78,7 +78,9 @@ internal sealed class ModuleRequests(RelaySettings settings, RelayCounters count
         return true;
     }
 
-    /// <summary>Returns the part of the rate limit that a page needs for forwarding. If that is over half, it does not take part.</summary>
+    /// <summary>
+    /// Returns the share of the rate limit to reserve for forwarding reports. If they need over half, disables forwarding for the page.
+    /// </summary>
     private static int ReserveForReports(RelayClient client, int maxMessages, TimeSpan window)
     {
         var reports = (int)Math.Ceiling(window.TotalSeconds * ReportsPerSecond);

@@ -11,8 +11,8 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// Passes messages from the overlay on to this relay's clients, and processes those of other relays. Clients also receive what peers
-/// broadcast that are not relays.
+/// Passes messages from the overlay on to this relay's clients, and processes the messages of other relays. Clients also receive the
+/// broadcasts of peers that are not relays.
 /// </summary>
 internal sealed class OverlayReceiver(
     RelaySettings settings,
@@ -29,13 +29,13 @@ internal sealed class OverlayReceiver(
     /// <summary>The maximum number of broadcasts that wait for earlier ones.</summary>
     private const int MaxHeldBack = 10_000;
 
-    /// <summary>Clients must hear each other's broadcasts, and who comes and leaves, in the order in which it happened.</summary>
+    /// <summary>Clients must receive each relay's broadcasts, joins and departures in their original order.</summary>
     private readonly OriginOrder<EnvelopeBody> _order = new(settings.OrderPatience, MaxHeldBack, settings.MaxRelays, counters);
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => _order.NextDeadline;
 
-    /// <summary>Processes a message for this relay, or a broadcast once the earlier ones of its origin have come.</summary>
+    /// <summary>Processes a direct message at once, and a broadcast after all earlier broadcasts of its origin.</summary>
     public void Hear(EnvelopeBody message, RelayTurn turn)
     {
         if (message.Target is null)
@@ -73,11 +73,11 @@ internal sealed class OverlayReceiver(
         }
         else if (message.Type is TopicMessage.MessageType or StatusQuestion.MessageType or ClaimConflict.MessageType)
         {
-            // Objects of .NET programs mean nothing to clients, nor does what peers ask each other.
+            // Topic messages hold .NET objects, and the other two types are internal to peers. Clients can use none of them.
         }
         else if (message.ClientId is { } client)
         {
-            // This notes that the relay is still there.
+            // SenderOf also records that the relay is alive.
             var relay = relays.SenderOf(message, turn.Now);
             if (Read(client, message.Payload, message.Origin, relay) is { } said)
                 counters.Direct += rooms.Lobby.Send(said.From(client), Urgency.Broadcast, direct: said.DirectPeerIds);

@@ -19,7 +19,7 @@ internal sealed class OverlaySender(
     /// <summary>Broadcasts a client's message to its room, or to everybody if it is in none.</summary>
     /// <param name="client">The sender.</param>
     /// <param name="message">The message.</param>
-    /// <param name="place">Its place in this relay's stream, if it is a post.</param>
+    /// <param name="place">The message's position in this relay's stream, if it is a post.</param>
     /// <param name="turn">The current turn.</param>
     public void Publish(RelayClient client, ClientMessage message, Place? place, RelayTurn turn)
     {

@@ -2,13 +2,13 @@ using Google.Protobuf;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>Divides long lists into messages between relays.</summary>
+/// <summary>Paginates long lists for messages between relays.</summary>
 internal static class Pages
 {
     /// <summary>The tag and the length before each item.</summary>
     private const int Head = 6;
 
-    /// <summary>Returns the items in pages of at most so many bytes. A longer item has a page of its own.</summary>
+    /// <summary>Splits items into pages of at most <paramref name="maxBytes"/>. A longer item gets a page of its own.</summary>
     public static IEnumerable<List<TItem>> Of<TItem>(IEnumerable<TItem> items, int maxBytes)
         where TItem : IMessage
     {

@@ -1,8 +1,8 @@
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// How the clients of a relay reach each other, as far as they use <c>hypertoken.js</c> and know others that do. Each client counts once, for the
-/// best path that it has.
+/// How the clients of a relay reach each other. It covers clients that use <c>hypertoken.js</c> and know other such clients. Each client
+/// counts once, under its best path.
 /// </summary>
 /// <param name="Direct">The number of clients that reach others directly.</param>
 /// <param name="Turn">The number of clients that reach others through a TURN server at best.</param>
@@ -10,7 +10,7 @@ namespace HyperToken.Overlay.Relaying;
 /// <param name="RoundTrip">The median of their mean round trips, or null if none has been measured.</param>
 public sealed record PathReport(int Direct, int Turn, int Relay, TimeSpan? RoundTrip)
 {
-    /// <summary>Sums up what clients have said.</summary>
+    /// <summary>Aggregates the clients' reports.</summary>
     internal static PathReport Of(IEnumerable<RelayClient> clients)
     {
         var (direct, turn, relay) = (0, 0, 0);

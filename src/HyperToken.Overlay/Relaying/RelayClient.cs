@@ -39,40 +39,42 @@ public sealed class RelayClient
 
     internal ClientTraits Traits { get; set; }
 
-    /// <summary>The key from which its id was made, or null if it knows nothing of rooms that relays keep.</summary>
+    /// <summary>The key from which the client's id was derived, or null if the client cannot be a <see cref="RoomMember"/>.</summary>
     internal string? Key { get; init; }
 
-    /// <summary>Its record as a member, if the relays keep its room for it. It must not be changed.</summary>
+    /// <summary>The client's member record, or null if it is not a <see cref="RoomMember"/>. Treat it as immutable.</summary>
     internal MemberState? Member { get; set; }
 
-    /// <summary>Whether it gets its room's news. After a loss of its connection, it gets none until it has named its positions.</summary>
+    /// <summary>
+    /// Whether the client receives its room's news. False after a lost connection, until the client has sent its stream positions.
+    /// </summary>
     internal bool IsListening { get; set; }
 
-    /// <summary>Its part in forwarding, as far as the relay has accepted that for this connection.</summary>
+    /// <summary>The role in forwarding that the relay has accepted for this connection.</summary>
     internal ForwardingOffer Forwarding { get; set; }
 
-    /// <summary>Its rights in its present room or the lobby, or null if the application decides nothing.</summary>
+    /// <summary>The client's permissions in its current room or the lobby, or null if there is no authorization.</summary>
     internal RoomPermit? Permit { get; set; }
 
-    /// <summary>How it has gone, or would if it went now.</summary>
+    /// <summary>How the client has left, or how a disconnection would be classified now.</summary>
     internal Departure Departure { get; set; } = Departure.Cut;
 
-    /// <summary>The clients with which it is told what happens. Null while it is in no room, and not in the lobby either.</summary>
+    /// <summary>The group with which the client receives broadcasts. Null while it is neither in a room nor in the lobby.</summary>
     internal Audience? Audience { get; set; }
 
-    /// <summary>What the client does with claims, or null if it has done nothing yet.</summary>
+    /// <summary>The client's subscription and rate limit for claims, or null before its first request.</summary>
     internal ClaimAccount? Claims { get; set; }
 
-    /// <summary>How the client reaches its peers, or null if it has not said so.</summary>
+    /// <summary>How the client reaches its peers, or null before its first report.</summary>
     internal ClientPaths? Paths { get; set; }
 
     /// <summary>Sends messages to the client.</summary>
     internal IClientPort Port { get; set; }
 
-    /// <summary>The text by which the client proves who it is when it comes back, or null.</summary>
+    /// <summary>The secret with which the client resumes its session, or null.</summary>
     internal string? Session { get; set; }
 
-    /// <summary>What the client misses while it is away, or null if it is connected.</summary>
+    /// <summary>Buffers messages while the client is disconnected. Null while it is connected.</summary>
     internal AwayPort? Away => Port as AwayPort;
 
     /// <summary>The format in which the client receives messages.</summary>
@@ -89,38 +91,40 @@ public sealed class RelayClient
 
     internal void Send(ServerMessage message, Urgency urgency) => Port.Send(message.In(Format), Format, urgency);
 
-    /// <summary>Sends several messages that must arrive, perhaps without the one at an index.</summary>
+    /// <summary>Sends a batch that must not be dropped, optionally without the message at one index.</summary>
     internal void Send(MessageBatch messages, int except = -1) => Port.Send(messages, except, Format);
 }
 
-/// <summary>The abilities, user and rights with which a client has connected.</summary>
+/// <summary>The capabilities, user and permissions with which a client has connected.</summary>
 internal sealed record ClientTraits
 {
-    /// <summary>Whether it can have the relays keep its room.</summary>
+    /// <summary>Whether the client can be a <see cref="RoomMember"/>.</summary>
     public bool CanBeMember { get; init; }
 
-    /// <summary>Whether it is about to enter a room, and wants to hear of nobody elsewhere.</summary>
+    /// <summary>Whether the client is about to enter a room, and wants no notices about clients elsewhere.</summary>
     public bool SkipsLobby { get; init; }
 
-    /// <summary>Whether it is code in the relay's own process. Nobody checks its permissions, and it never is a room's host.</summary>
+    /// <summary>
+    /// Whether the client is code in the relay's own process. Such a client needs no authorization, and is never a room's host.
+    /// </summary>
     public bool IsServer { get; init; }
 
-    /// <summary>The part in forwarding that it offers.</summary>
+    /// <summary>The role in forwarding that the client offers.</summary>
     public ForwardingOffer Forwarding { get; init; }
 
     /// <summary>The authenticated user, or empty.</summary>
     public string User { get; init; } = "";
 
-    /// <summary>Its rights outside rooms, or null if the application decides nothing.</summary>
+    /// <summary>The client's permissions outside rooms, or null if there is no authorization.</summary>
     public RoomPermit? Lobby { get; init; }
 
-    /// <summary>Whether the application decides what it may do.</summary>
+    /// <summary>Whether the application authorizes the client's actions.</summary>
     public bool IsChecked => Lobby is not null;
 
     public bool StartsInLobby => !SkipsLobby && Lobby?.MayEnter != false;
 }
 
-/// <summary>A port that knows more of its client than <see cref="IClientPort"/> tells.</summary>
+/// <summary>Lets an <see cref="IClientPort"/> supply the internal traits of its client.</summary>
 internal interface IClientTraits
 {
     ClientTraits Traits { get; }
@@ -130,14 +134,16 @@ internal interface IClientTraits
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IClientPort
 {
-    /// <summary>The version of <c>hypertoken.js</c> that the client has named when it connected, or 0 if it has named none.</summary>
+    /// <summary>The version of <c>hypertoken.js</c> that the client declared when it connected, or 0.</summary>
     int ModuleVersion => 0;
 
-    /// <summary>Whether the client has said when it connected that it makes and finds claims. Clients with <c>hypertoken.js</c> need not say so.</summary>
+    /// <summary>
+    /// Whether the client declared support for claims when it connected. Clients with <c>hypertoken.js</c> need not declare it.
+    /// </summary>
     bool HasClaims => false;
 
     /// <summary>
-    /// Takes a message for the client. It never blocks and never fails. If a slow client has no room,
+    /// Queues a message for the client. It never blocks and never fails. If the client's queue is full,
     /// <paramref name="urgency"/> decides whether the message is dropped or the connection ends. The implementation counts such
     /// losses.
     /// </summary>
@@ -146,7 +152,7 @@ public interface IClientPort
     /// <param name="urgency">How to treat the message if the client is slow.</param>
     void Send(ReadOnlyMemory<byte> message, MessageFormat format, Urgency urgency);
 
-    /// <summary>Takes several messages with the urgency <see cref="Urgency.Certain"/>. Many clients get the same ones.</summary>
+    /// <summary>Queues several messages with the urgency <see cref="Urgency.Certain"/>. Many clients share the batch.</summary>
     /// <param name="messages">The messages.</param>
     /// <param name="except">The index of a message that is not for this client, or -1.</param>
     /// <param name="format">The format.</param>

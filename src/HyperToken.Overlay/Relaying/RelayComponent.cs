@@ -80,7 +80,7 @@ public sealed class RelayComponent
     /// <summary>The number of clients of other relays.</summary>
     public int RemoteClients => _remoteClients.Count;
 
-    /// <summary>How the clients reach each other. It is summed up anew each time.</summary>
+    /// <summary>How the clients reach each other. Each read recomputes the report.</summary>
     public PathReport Paths => PathReport.Of(_clients.All);
 
     /// <summary>
@@ -93,13 +93,15 @@ public sealed class RelayComponent
         set => _module.TimeOrigin = value;
     }
 
-    /// <summary>Whether the relay's peer has no link. Nobody would hear a heartbeat then, and it is most of what an idle relay does.</summary>
+    /// <summary>
+    /// Whether the relay's peer has no link. Heartbeats are skipped then: they have no receiver, and are most of an idle relay's work.
+    /// </summary>
     internal bool IsAlone { get; set; }
 
     /// <summary>The rooms of the network.</summary>
     internal RoomList Rooms => _rooms;
 
-    /// <summary>Takes the rooms that the host has stored.</summary>
+    /// <summary>Lets the host restore the rooms that it has stored.</summary>
     internal RoomCopies Copies { get; }
 
     /// <summary>The relay's counters.</summary>
@@ -126,7 +128,9 @@ public sealed class RelayComponent
         return message.ClientId is null && message.Type == MessageType;
     }
 
-    /// <summary>Adds a client that has connected. It gets a welcome and the list of other clients, and they are told about it.</summary>
+    /// <summary>
+    /// Adds a client that has connected. It gets a welcome and the list of other clients, and those clients are notified.
+    /// </summary>
     /// <param name="port">Sends messages to the client.</param>
     /// <param name="now">The current time.</param>
     public RelayClient Connect(IClientPort port, Instant now) => Connect([port], now)[0];
@@ -155,7 +159,7 @@ public sealed class RelayComponent
     /// <summary>Removes a client whose connection has ended.</summary>
     public void Disconnect(RelayClient client, Instant now) => Disconnect([client], now);
 
-    /// <summary>Removes clients whose connections have ended at about the same time. None of them is told about the others.</summary>
+    /// <summary>Removes clients that have disconnected at about the same time. They get no notices about each other.</summary>
     public void Disconnect(IReadOnlyList<RelayClient> clients, Instant now)
     {
         ArgumentNullException.ThrowIfNull(clients);
@@ -170,9 +174,9 @@ public sealed class RelayComponent
         _moves.Remove(gone, now);
     }
 
-    /// <summary>Lets a client come back that has just connected.</summary>
+    /// <summary>Registers a session for a newly connected client, so that the client can resume after a lost connection.</summary>
     /// <param name="client">The client.</param>
-    /// <param name="session">A text that only this client knows. It does nothing if another client has named it.</param>
+    /// <param name="session">A secret that only this client knows. It is ignored if another client already uses it.</param>
     public void Remember(RelayClient client, string session)
     {
         ArgumentNullException.ThrowIfNull(client);
@@ -180,10 +184,10 @@ public sealed class RelayComponent
     }
 
     /// <summary>
-    /// Keeps a client whose connection has ended without a goodbye. If it does not come back within
-    /// <see cref="RelaySettings.ResumeLimit"/>, the relay removes it.
+    /// Keeps a client whose connection was lost. If the client does not resume within <see cref="RelaySettings.ResumeLimit"/>, the relay
+    /// removes it.
     /// </summary>
-    /// <returns>False if the client has no session, or too many others are away. Then disconnect it.</returns>
+    /// <returns>False if the client has no session, or too many sessions are suspended. The caller then disconnects the client.</returns>
     public bool TryKeep(RelayClient client, Instant now)
     {
         ArgumentNullException.ThrowIfNull(client);
@@ -192,11 +196,11 @@ public sealed class RelayComponent
         return isKept;
     }
 
-    /// <summary>Gives a client that has come back its id, its room, and what the relay has kept for it.</summary>
+    /// <summary>Resumes a session. The client gets back its id and its room, and receives the buffered messages.</summary>
     /// <param name="port">Sends messages to the client.</param>
     /// <param name="session">The session that the client names.</param>
     /// <param name="now">The current time.</param>
-    /// <param name="replaced">The client's previous port if nobody has reported its end yet. The host closes it.</param>
+    /// <param name="replaced">The client's previous port, if its disconnection has not been reported yet. The host closes it.</param>
     /// <returns>The client, or null if no client with this session was here within <see cref="RelaySettings.ResumeLimit"/>.</returns>
     public RelayClient? Resume(IClientPort port, string session, Instant now, out IClientPort? replaced)
     {
@@ -265,16 +269,16 @@ public sealed class RelayComponent
     public void Found(PeerId target, IReadOnlyList<Contact> closest, Instant now, IRelayOutput output) =>
         _letterSender.Found(target, closest, new RelayTurn(now, output));
 
-    /// <summary>Processes the answers that <see cref="IRelayOutput.TryAskKeepers"/> asked for.</summary>
+    /// <summary>Processes the result of <see cref="IRelayOutput.TryAskKeepers"/>.</summary>
     /// <param name="number">The number of the request.</param>
-    /// <param name="result">What the keepers say.</param>
+    /// <param name="result">The result from the keepers.</param>
     public void ClaimsAnswered(ulong number, ClaimResult result)
     {
         ArgumentNullException.ThrowIfNull(result);
         _claims.Answered(number, result);
     }
 
-    /// <summary>Tells a client that the peer did not ask the keepers, or did not get to the end.</summary>
+    /// <summary>Notifies a client that the peer could not start or complete its claim request.</summary>
     /// <param name="number">The number of the request.</param>
     /// <param name="reason">The reason in one line.</param>
     public void ClaimsFailed(ulong number, string reason)
@@ -283,7 +287,7 @@ public sealed class RelayComponent
         _claims.Failed(number, reason);
     }
 
-    /// <summary>Tells the clients that want to hear of it that two claims contradict each other.</summary>
+    /// <summary>Notifies the subscribed clients that two claims contradict each other.</summary>
     public void HearContradiction(Claim first, Claim second)
     {
         ArgumentNullException.ThrowIfNull(first);
@@ -307,16 +311,16 @@ public sealed class RelayComponent
         Disconnect(_sessions.ExpiredAt(now), now);
     }
 
-    /// <summary>Tells the other relays that this one is leaving with all its clients.</summary>
+    /// <summary>Notifies the other relays that this relay is leaving with all its clients.</summary>
     public void Leave(Instant now, IRelayOutput output) =>
         new RelayTurn(now, output).Publish(new RelayMessage { Farewell = new Farewell() });
 
-    /// <summary>Tells new clients the rate limit and the TURN servers of other settings, and other relays the address.</summary>
+    /// <summary>Applies a new rate limit and TURN servers to future welcomes, and a new address to future heartbeats.</summary>
     internal void Reload(RelaySettings settings) => (_module.Settings, _presence.Address) = (settings, settings.Address);
 
-    /// <summary>Has clients wait for their rooms until the relay knows them. Call it before the first client connects.</summary>
+    /// <summary>Defers room requests until the relay has synchronized the rooms. Call it before the first client connects.</summary>
     /// <param name="now">The current time.</param>
-    /// <param name="hasNetwork">Whether the relay's peer has or seeks others. If not, others may still seek it.</param>
+    /// <param name="hasNetwork">Whether the relay's peer has links or bootstrap peers. If not, other peers may still connect to it.</param>
     internal void Start(Instant now, bool hasNetwork) => _start.Begin(now, hasNetwork);
 
     private RelayClient CreateClient(IClientPort port)

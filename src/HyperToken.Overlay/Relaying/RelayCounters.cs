@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>What a relay has counted since it started. Every reason for dropping a message has its own counter.</summary>
+/// <summary>A relay's counters since its start. Every reason for dropping a message has its own counter.</summary>
 public sealed class RelayCounters
 {
     /// <summary>Readable messages from clients.</summary>
@@ -31,7 +31,7 @@ public sealed class RelayCounters
     /// </summary>
     public long Refused { get; internal set; }
 
-    /// <summary>Messages for clients of other relays that did not arrive in time, found no room to wait, or were too long.</summary>
+    /// <summary>Messages for clients of other relays that timed out, found the queue full, or were too long.</summary>
     public long LettersLost { get; internal set; }
 
     /// <summary>Messages that reached only the clients of this relay, because they are longer than the overlay carries.</summary>
@@ -43,22 +43,19 @@ public sealed class RelayCounters
     /// </summary>
     public long PresenceWithheld { get; internal set; }
 
-    /// <summary>Messages from clients waiting for a room that exceeded the limit.</summary>
+    /// <summary>Messages dropped because their sender's queue was full while the sender waited for a room.</summary>
     public long MeanwhileDropped { get; internal set; }
 
-    /// <summary>Messages for clients that were away, for which there was no room.</summary>
+    /// <summary>Messages dropped because the buffer of a disconnected client was full.</summary>
     public long AwayDropped { get; internal set; }
 
-    /// <summary>
-    /// Gaps in the broadcasts of other relays that were given up. The messages after them were delivered without the missing
-    /// ones.
-    /// </summary>
+    /// <summary>Gaps in the broadcasts of other relays that were skipped. Later messages were delivered without the missing ones.</summary>
     public long GapsGivenUp { get; internal set; }
 
     /// <summary>Requests of clients to make or find claims.</summary>
     public long ClaimRequests { get; internal set; }
 
-    /// <summary>Those of them that were refused, because the client or all clients together had made too many.</summary>
+    /// <summary>Claim requests that were rejected because of the limit for one client or for all clients.</summary>
     public long ClaimRequestsRefused { get; internal set; }
 
     /// <summary>Requests to enter, publish or write that the application does not allow.</summary>
@@ -67,16 +64,16 @@ public sealed class RelayCounters
     /// <summary>Requests for rooms, changes of <c>me</c>, writes and signals of forwarding pages that exceeded a limit.</summary>
     internal long OverLimit { get; set; }
 
-    /// <summary>Posts that came a second time, because their authors had changed relays. They were not passed on.</summary>
+    /// <summary>Duplicate posts, resent because their authors had changed relays. They were dropped.</summary>
     internal long PostsRepeated { get; set; }
 
-    /// <summary>Copies of news that pages have got from other pages, so that the relay did not have to send them.</summary>
+    /// <summary>Copies of news that pages received from other pages, so that the relay did not have to send them.</summary>
     internal long Forwarded { get; set; }
 
-    /// <summary>Copies of news that the relay has sent after all, because pages had not got them from other pages in time.</summary>
+    /// <summary>Copies of news that the relay sent as repairs, because no page had delivered them in time.</summary>
     internal long ForwardingRepaired { get; set; }
 
-    /// <summary>Pages that no longer forward, because their links failed or they were slow.</summary>
+    /// <summary>Forwarders that were demoted because their links failed or they were slow.</summary>
     internal long ForwardersReplaced { get; set; }
 
     /// <summary>Failed links between pages. Immutable, because copies share it.</summary>

@@ -13,7 +13,7 @@ public sealed record RelaySettings
     /// <summary>Whether clients can create rooms. If not, messages about rooms are forwarded like any other.</summary>
     public bool HasRooms { get; init; } = true;
 
-    /// <summary>Limits for what the relay keeps of rooms.</summary>
+    /// <summary>Limits for the members, state and history of rooms.</summary>
     public RoomSettings Rooms { get; init; } = new();
 
     /// <summary>
@@ -22,7 +22,7 @@ public sealed record RelaySettings
     /// </summary>
     public int MaxPresence { get; init; } = 1000;
 
-    /// <summary>The interval at which a relay tells the others that it is alive, above zero.</summary>
+    /// <summary>The interval between a relay's heartbeats, above zero.</summary>
     public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
@@ -32,8 +32,8 @@ public sealed record RelaySettings
     public TimeSpan SilenceLimit { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// The maximum time that a broadcast of another relay waits for an earlier one, and a message for one client for news of its
-    /// sender.
+    /// The reordering time-out: how long a broadcast of another relay waits for an earlier one. It also limits how long a direct message
+    /// waits for the presence update about its sender.
     /// </summary>
     public TimeSpan OrderPatience { get; init; } = TimeSpan.FromSeconds(2);
 
@@ -43,21 +43,18 @@ public sealed record RelaySettings
     /// </summary>
     public TimeSpan RoomPatience { get; init; } = TimeSpan.FromSeconds(1.5);
 
-    /// <summary>
-    /// The time within which a client with a session may come back after its connection broke, and is the same client as before. Zero if clients never
-    /// can.
-    /// </summary>
+    /// <summary>The time within which a client may resume its session after a lost connection. Zero disables resumption.</summary>
     public TimeSpan ResumeLimit { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>The address at which clients connect to this relay, for the clients of others; empty if there is none to tell.</summary>
+    /// <summary>This relay's address for clients, which other relays advertise to their clients. Empty if there is none.</summary>
     public string Address { get; init; } = "";
 
     /// <summary>The servers by which clients with <c>hypertoken.js</c> reach each other directly.</summary>
     public IceSettings Ice { get; init; } = new();
 
     /// <summary>
-    /// The number of messages that the host takes from a client within any window, or null if there is no limit. The relay only tells clients with
-    /// <c>hypertoken.js</c>. HyperToken.Relay takes it from its own settings (<c>hypertoken.relay.rate-limit</c>).
+    /// The number of messages that the host accepts from a client within any window, or null if there is no limit. The host enforces the
+    /// limit; this value only informs clients with <c>hypertoken.js</c>. HyperToken.Relay sets it from <c>hypertoken.relay.rate-limit</c>.
     /// </summary>
     public (int MaxMessages, TimeSpan Window)? RateLimit { get; init; }
 
@@ -81,8 +78,8 @@ public sealed record RelaySettings
     public int MaxRemoteClients { get; init; } = 100_000;
 
     /// <summary>
-    /// The maximum number of bytes that may wait for one other relay, at least 1. Further messages are dropped and counted. While
-    /// less than half of that waits, a message of any length may follow.
+    /// The capacity in bytes of the queue for one other relay, at least 1. Further messages are dropped and counted. While the queue is
+    /// less than half full, it accepts a message of any length.
     /// </summary>
     public int MaxWaitingBytes { get; init; } = 4 << 20;
 }

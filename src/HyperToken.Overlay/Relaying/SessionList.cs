@@ -4,24 +4,24 @@ using HyperToken.Overlay.Clients;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// The clients that have named a session. Such a client can come back after its connection broke. It is then the same client as
-/// before: nobody was told that it had left, and it gets what it has missed. A checked client has no session, because it would keep
-/// rights that the application may have withdrawn since.
+/// The clients that have a session, which they can resume after a lost connection. A resumed client keeps its id and receives the messages
+/// that it missed, and other clients do not see it leave. A client that requires authorization gets no session, because it would keep
+/// permissions that the application may have revoked.
 /// </summary>
-/// <param name="resumeLimit">The time within which a client may come back. Zero if clients never can.</param>
-/// <param name="counters">Counts what could not be kept for clients that are away.</param>
+/// <param name="resumeLimit">The time within which a client may resume. Zero disables resumption.</param>
+/// <param name="counters">Counts the messages that could not be buffered.</param>
 internal sealed class SessionList(TimeSpan resumeLimit, RelayCounters counters)
 {
-    /// <summary>The maximum number of clients that the relay keeps while they are away.</summary>
+    /// <summary>The maximum number of suspended sessions.</summary>
     private const int MaxAway = 1000;
 
     private readonly Dictionary<string, RelayClient> _sessions = [];
     private readonly HashSet<RelayClient> _away = [];
 
-    /// <summary>The time at which the next client has been away for too long.</summary>
+    /// <summary>The time at which the next suspended session expires.</summary>
     public Instant NextDeadline => Instant.EarliestOf(_away, client => client.Away!.Until);
 
-    /// <summary>Gives a client a session, unless it is checked or another client has the session.</summary>
+    /// <summary>Gives a client a session, unless the client requires authorization or the session is in use.</summary>
     public void Add(RelayClient client, string session)
     {
         if (!client.Traits.IsChecked && _sessions.TryAdd(session, client))
@@ -36,8 +36,8 @@ internal sealed class SessionList(TimeSpan resumeLimit, RelayCounters counters)
             _sessions.Remove(session);
     }
 
-    /// <summary>Keeps messages for a client whose connection has ended.</summary>
-    /// <returns>False if the client has no session, or too many others are away.</returns>
+    /// <summary>Suspends the session of a disconnected client, and starts to buffer its messages.</summary>
+    /// <returns>False if the client has no session, or too many sessions are suspended.</returns>
     public bool TryKeep(RelayClient client, Instant now)
     {
         if (client.Session is null || resumeLimit == TimeSpan.Zero || _away.Count >= MaxAway)
@@ -48,12 +48,12 @@ internal sealed class SessionList(TimeSpan resumeLimit, RelayCounters counters)
         return _away.Add(client);
     }
 
-    /// <summary>Connects a client that has come back.</summary>
+    /// <summary>Resumes a session on a new connection.</summary>
     /// <param name="session">The session that the client names.</param>
     /// <param name="port">Sends messages to the client.</param>
     /// <param name="client">The client.</param>
     /// <param name="previous">
-    /// The client's previous port: an <see cref="AwayPort"/>, unless nobody has reported the end of its connection yet.
+    /// The client's previous port: an <see cref="AwayPort"/>, unless the disconnection has not been reported yet.
     /// </param>
     /// <returns>False if no client has this session.</returns>
     public bool TryResume(
@@ -71,14 +71,14 @@ internal sealed class SessionList(TimeSpan resumeLimit, RelayCounters counters)
         return true;
     }
 
-    /// <summary>Returns the clients that have been away for too long.</summary>
+    /// <summary>Returns the clients whose sessions have expired.</summary>
     public IReadOnlyList<RelayClient> ExpiredAt(Instant now) => [.. _away.Where(client => client.Away!.Until <= now)];
 }
 
-/// <summary>Keeps what a client misses while it is away.</summary>
+/// <summary>Buffers messages for a disconnected client.</summary>
 internal sealed class AwayPort : IClientPort
 {
-    /// <summary>The maximum number of bytes for one client. Each message counts 64 bytes more than it has.</summary>
+    /// <summary>The capacity for one client, in bytes. Each message counts as its length plus 64 bytes.</summary>
     private const int MaxBytes = 256 << 10;
 
     private const int MessageCost = 64;
@@ -89,7 +89,7 @@ internal sealed class AwayPort : IClientPort
 
     public AwayPort(Instant until, RelayCounters counters) => (Until, _counters) = (until, counters);
 
-    /// <summary>The time until which the client may come back. There is no point in coming back once a message that must arrive was lost.</summary>
+    /// <summary>The time at which the session expires. It expires at once if a message that must arrive is dropped.</summary>
     public Instant Until { get; private set; }
 
     public void Send(ReadOnlyMemory<byte> message, MessageFormat format, Urgency urgency)
@@ -106,7 +106,7 @@ internal sealed class AwayPort : IClientPort
             Until = Instant.Zero;
     }
 
-    /// <summary>Sends everything to the client that has come back.</summary>
+    /// <summary>Sends the buffered messages to the resumed client.</summary>
     public void HandOver(IClientPort port)
     {
         while (_missed.TryDequeue(out var missed))

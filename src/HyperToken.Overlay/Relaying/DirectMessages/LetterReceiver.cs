@@ -5,14 +5,14 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// Delivers messages that others have sent to single clients of this relay. Such a message can overtake the broadcast with the news
-/// that its sender has come or changed its room. It waits for that news instead of bringing it: otherwise a room would be told that
-/// a client has left before it gets the client's last words, which are also a broadcast.
+/// Delivers <i>letters</i>, which are messages for a single client, to the clients of this relay. A letter can overtake the presence update
+/// that announces its sender's connection or change of room. The letter then waits for that update. If letters carried the update instead,
+/// a room could see a client leave before it receives that client's last broadcasts.
 /// </summary>
 internal sealed class LetterReceiver(
     RelaySettings settings, ClientList clients, RoomList rooms, PresencePublisher presence, SyncQueue sync, RelayCounters counters)
 {
-    /// <summary>The relays whose messages wait.</summary>
+    /// <summary>The relays that have letters waiting.</summary>
     private readonly HashSet<RemoteRelay> _early = [];
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
@@ -22,7 +22,7 @@ internal sealed class LetterReceiver(
     public void Hear(PeerLetter letter, PeerId from) =>
         Deliver(letter.Target, PeerMessage.TryCreate(letter.Type, letter.Payload.Memory, from.ToString(), letter.Target));
 
-    /// <summary>Processes messages from clients of another relay, unless they have come before.</summary>
+    /// <summary>Processes a batch from clients of another relay, unless it is a duplicate.</summary>
     public void Hear(Letters letters, RemoteRelay relay, Instant now)
     {
         if (letters.Sequence <= relay.LastLetters)
@@ -36,7 +36,7 @@ internal sealed class LetterReceiver(
         HandOver(relay, now);
     }
 
-    /// <summary>Delivers the messages of a relay that no longer have to wait for news of its clients.</summary>
+    /// <summary>Delivers those letters of a relay that need not wait for a presence update any longer.</summary>
     public void HandOver(RemoteRelay relay, Instant now)
     {
         while (relay.Early.Next(relay.Version, now) is { } letters)
@@ -51,7 +51,7 @@ internal sealed class LetterReceiver(
             _early.Add(relay);
     }
 
-    /// <summary>Delivers the messages that have waited long enough.</summary>
+    /// <summary>Delivers the letters whose wait has timed out.</summary>
     public void Advance(Instant now)
     {
         foreach (var relay in _early.Where(relay => relay.Early.NextDeadline <= now).ToArray())
@@ -59,7 +59,7 @@ internal sealed class LetterReceiver(
     }
 
     /// <summary>Gives a client's message to a client of this relay.</summary>
-    /// <param name="letter">Says who has sent it, and from which room.</param>
+    /// <param name="letter">Names the sender and the sender's room.</param>
     /// <param name="message">The message.</param>
     /// <param name="receiver">The receiver.</param>
     public void Deliver(Letter letter, ClientMessage message, RelayClient receiver)
@@ -73,7 +73,7 @@ internal sealed class LetterReceiver(
         }
         else if (receiver is { Member: not null, Room: { } code } && letter.Author.Length > 0 && isNeighbour && !isEcho)
         {
-            // Pages expect to hear that a member has joined before they hear the member.
+            // Pages expect a member's join notice before its first message.
             if (rooms.Find(code)!.News is { OwesMemberChange: true } news)
                 news.Flush();
 
@@ -87,7 +87,7 @@ internal sealed class LetterReceiver(
 
     private void Open(Letter letter, RemoteRelay relay)
     {
-        // Released relays name no room.
+        // Relays of earlier releases do not send the room.
         if (letter.Room.Length == 0)
             letter.Room = relay.Clients.GetValueOrDefault(letter.Client)?.Room ?? "";
 
@@ -112,17 +112,16 @@ internal sealed class LetterReceiver(
     }
 }
 
-/// <summary>Messages from one other relay that wait for news of its clients. They stay in order, and their waiting time is limited.</summary>
+/// <summary>Letters from one other relay that wait for a presence update. They stay in order, and the wait has a time-out.</summary>
 internal sealed class EarlyLetters
 {
     private const int MaxBytes = 4 << 20;
     private readonly Queue<(Letters Letters, Instant Until)> _waiting = [];
     private long _bytes;
 
-    /// <summary>The time at which the first of them has waited long enough.</summary>
+    /// <summary>The time at which the oldest batch times out.</summary>
     public Instant NextDeadline => _waiting.TryPeek(out var first) ? first.Until : Instant.Never;
 
-    /// <summary>Adds messages at the end.</summary>
     public void Add(Letters letters, Instant until)
     {
         _waiting.Enqueue((letters, until));
@@ -130,8 +129,7 @@ internal sealed class EarlyLetters
     }
 
     /// <summary>
-    /// Returns the next messages that no longer have to wait: the clients they mention are known, their time is over, or too
-    /// much is waiting.
+    /// Dequeues the next batch if its presence update has arrived, its wait has timed out, or the queue is over capacity.
     /// </summary>
     /// <param name="version">The known version of the other relay's list of clients.</param>
     /// <param name="now">The current time.</param>

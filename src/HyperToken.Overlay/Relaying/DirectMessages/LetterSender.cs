@@ -4,7 +4,9 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>Sends messages of this relay's clients to the relays of the clients that they are for. A client's id names its relay.</summary>
+/// <summary>
+/// Sends <i>letters</i>, which are messages for a single client, to that client's relay. A client's id identifies its relay.
+/// </summary>
 internal sealed class LetterSender(RelaySettings settings, PresencePublisher presence, RemoteRelayList relays, RelayCounters counters)
 {
     /// <summary>The maximum number of relays to look up at a time, because clients can send to invented ids.</summary>
@@ -78,7 +80,7 @@ internal sealed class LetterSender(RelaySettings settings, PresencePublisher pre
         }
     }
 
-    /// <summary>Sends messages again that have not arrived.</summary>
+    /// <summary>Retries the undelivered batches that are due.</summary>
     public void Advance(RelayTurn turn)
     {
         foreach (var letters in _letterboxes.Values.Where(letters => letters.RetryAt <= turn.Now))
@@ -110,7 +112,7 @@ internal sealed class LetterSender(RelaySettings settings, PresencePublisher pre
 
     private void SendNext(Letterbox letters, RelayTurn turn)
     {
-        // Numbers begin with the time. If a relay repeated them after a crash, others would take its messages for old ones.
+        // Sequence numbers are based on the clock. If a relay reused them after a crash, receivers would drop its batches as duplicates.
         var sequence = Math.Max(_sequence + 1, (ulong)turn.Now.Micros);
         if (letters.Next(sequence, turn.Now) is not { } next)
             return;

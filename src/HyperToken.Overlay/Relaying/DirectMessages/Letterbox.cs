@@ -5,9 +5,9 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// The queue of messages from this relay's clients to the clients of one other relay. Only one batch is under way at a time, so
-/// messages arrive in order, and those that wait form the next batch. A batch is sent again until its arrival is confirmed. The
-/// receiver recognises repeated batches by their sequence number.
+/// The queue of messages from this relay's clients to the clients of one other relay. Only one batch is in flight at a time, so messages
+/// arrive in order. Queued messages form the next batch. A batch is retried until it is delivered or times out. The receiver detects
+/// duplicates by their sequence number.
 /// </summary>
 internal sealed class Letterbox
 {
@@ -29,13 +29,13 @@ internal sealed class Letterbox
     /// <summary>The number of waiting messages.</summary>
     public int Waiting => _waiting.Count;
 
-    /// <summary>Whether nothing is waiting or under way.</summary>
+    /// <summary>Whether nothing is queued or in flight.</summary>
     public bool IsEmpty => _underWay is null && _waiting.Count == 0 && !_wantsRoster;
 
     /// <summary>The time at which the current batch is sent again.</summary>
     public Instant RetryAt { get; private set; } = Instant.Never;
 
-    /// <returns>False if too much is waiting. While that is less than half of the limit, a message of any length may follow.</returns>
+    /// <returns>False if the queue is full. While it is less than half full, it accepts a message of any length.</returns>
     public bool TryAdd(Letter letter, Instant now)
     {
         if (_waitingBytes + Math.Min(letter.Message.Length, _maxWaitingBytes / 2) > _maxWaitingBytes)
@@ -49,7 +49,7 @@ internal sealed class Letterbox
     /// <summary>Asks the other relay to publish its roster.</summary>
     public void WantRoster() => _wantsRoster = true;
 
-    /// <summary>Returns the next batch. Null if there is none, another one is under way, or the relay is unknown.</summary>
+    /// <summary>Returns the next batch. Null if there is none, a batch is in flight, or the relay is unknown.</summary>
     /// <param name="sequence">The sequence number of the new batch.</param>
     /// <param name="now">The current time.</param>
     public Letters? Next(ulong sequence, Instant now)
@@ -73,7 +73,7 @@ internal sealed class Letterbox
     }
 
     /// <summary>Processes the outcome of the current batch.</summary>
-    /// <returns>The number of messages given up.</returns>
+    /// <returns>The number of messages dropped because the batch timed out.</returns>
     public int Sent(bool isDelivered, Instant now)
     {
         if (_underWay is null)

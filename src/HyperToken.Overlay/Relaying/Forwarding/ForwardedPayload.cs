@@ -3,7 +3,7 @@ using HyperToken.Overlay.Clients;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// One message of a room's news on its way from page to page. The relay keeps it until each page has confirmed it or has been sent a
+/// One <c>room:news</c> message that pages forward to each other. The relay retains it until each page has confirmed it or has been sent a
 /// copy, so no forwarder can lose it.
 /// </summary>
 internal sealed class ForwardedPayload(ServerMessage news, long offset, ForwardingContext context)
@@ -15,10 +15,10 @@ internal sealed class ForwardedPayload(ServerMessage news, long offset, Forwardi
 
     public int Length { get; } = news.In(MessageFormat.Json).Length;
 
-    /// <summary>The bytes of all news before it.</summary>
+    /// <summary>The total length in bytes of all earlier news messages.</summary>
     public long Offset => offset;
 
-    /// <summary>News are written without a clock, so this is set when the room is settled.</summary>
+    /// <summary>Set by the next <see cref="ForwardingTree.Advance"/>, because the code that sends news has no clock.</summary>
     public Instant SentAt { get; set; } = Instant.Never;
 
     public bool IsKept => _waiting.Count > 0;
@@ -29,7 +29,7 @@ internal sealed class ForwardedPayload(ServerMessage news, long offset, Forwardi
         _waiting.Add(page);
     }
 
-    /// <summary>Notes that a page has it from its parent.</summary>
+    /// <summary>Records that a page has received the payload from its parent.</summary>
     /// <returns>False if the page has been sent a copy meanwhile.</returns>
     public bool Confirm(TreePage page)
     {
@@ -40,7 +40,7 @@ internal sealed class ForwardedPayload(ServerMessage news, long offset, Forwardi
         return true;
     }
 
-    /// <summary>Sends a copy to a page, if that still waits for one.</summary>
+    /// <summary>Sends a copy to a page that is still waiting for the payload.</summary>
     public void Repair(TreePage page)
     {
         var copy = _news;

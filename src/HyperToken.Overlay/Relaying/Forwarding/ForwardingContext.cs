@@ -12,26 +12,28 @@ internal sealed class ForwardingContext(RoomSettings settings, RelayCounters cou
     public RelayCounters Counters => counters;
 
     /// <summary>
-    /// How many bytes of news a page may fall behind while it waits for its parent. If the relay dies meanwhile, the page needs them
-    /// from another relay's history. The other half of that is for what is said while it reconnects.
+    /// How many bytes of news a page may fall behind while it waits for its parent. If the relay dies meanwhile, the page needs these bytes
+    /// from another relay's history. The other half of the history covers broadcasts during the reconnection.
     /// </summary>
     public int Window { get; } = Math.Min(settings.HistoryBytes / 2, MaxWindow);
 
-    /// <summary>The bytes of all payloads that are kept for repair.</summary>
+    /// <summary>The total size of the payloads that are retained for repair.</summary>
     public long KeptBytes { get; set; }
 
-    /// <summary>Lets the host log a failed link, with what the child's browser has said about it.</summary>
+    /// <summary>Lets the host log a failed link, with the error text from the child's browser.</summary>
     public Action<PageLink, PageLinkFailure, string>? OnFailure { get; set; }
 
     public bool CanKeep(int length) => length <= Window && KeptBytes + length <= settings.Memory.Of(MaxKeptBytes);
 
-    /// <summary>Counts and logs a failure. A page has written the detail, so only one short line of it is logged.</summary>
+    /// <summary>Counts and logs a failure. The detail is untrusted, so it is cut to one short line.</summary>
     public void NoteFailure(PageLink link, PageLinkFailure cause, string detail)
     {
         counters.Count(cause);
         OnFailure?.Invoke(link, cause, string.Concat(detail.Take(MaxDetail).Where(letter => char.IsBetween(letter, ' ', '~'))));
     }
 
-    /// <summary>Numbers a link or a payload. No number repeats, so a late report about one room means nothing in the next.</summary>
+    /// <summary>
+    /// Numbers a link or a payload. Numbers are never reused, so a late report from a page's previous room has no effect.
+    /// </summary>
     public long NextNumber() => ++_lastNumber;
 }

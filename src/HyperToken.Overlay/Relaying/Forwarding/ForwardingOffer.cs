@@ -1,14 +1,14 @@
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>The part in forwarding that a page has agreed to.</summary>
+/// <summary>The role in forwarding that a page has agreed to.</summary>
 internal enum ForwardingOffer
 {
-    /// <summary>It gets everything from its relay, and no page is told to connect to it.</summary>
+    /// <summary>The page receives everything from its relay, and is never linked to another page for forwarding.</summary>
     None,
 
-    /// <summary>It takes broadcasts from other pages.</summary>
+    /// <summary>The page receives broadcasts from other pages.</summary>
     Receive,
 
-    /// <summary>It also passes them on.</summary>
+    /// <summary>The page receives broadcasts from other pages, and forwards them.</summary>
     Forward,
 }

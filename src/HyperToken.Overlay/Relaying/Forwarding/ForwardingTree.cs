@@ -3,19 +3,20 @@ using HyperToken.Overlay.Clients;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// The pages of one <see cref="Audience"/> that pass large news on to each other. The relay is their standby: it watches each link,
-/// and sends the news itself where one fails. It keeps all time limits, because browsers slow down the timers of hidden pages.
+/// The pages of one <see cref="Audience"/> that forward large news messages to each other. The relay is the fallback: it monitors each
+/// link, and sends the messages itself if a link fails. All time-outs run in the relay, because browsers throttle the timers of hidden
+/// pages.
 /// </summary>
 internal sealed class ForwardingTree
 {
     /// <summary>In smaller rooms, each page sends its broadcasts to all others directly.</summary>
     private const int MinRoomSize = 18;
 
-    // Checking and planning look at every page, so changes gather first.
+    // Checking and planning visit every page, so changes are batched.
     private static readonly TimeSpan CheckPause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan PlanPause = TimeSpan.FromSeconds(1);
 
-    /// <summary>Blame fades without an event, and a page may then forward again.</summary>
+    /// <summary>Plan periodically too: a page's penalty decays without an event, and the page may then forward again.</summary>
     private static readonly TimeSpan MaxPlanPause = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<RelayClient, TreePage> _pages = [];
@@ -45,7 +46,7 @@ internal sealed class ForwardingTree
         _hasChanged = true;
     }
 
-    /// <summary>Removes a client, if it is in the tree. It and its children get what they were waiting for.</summary>
+    /// <summary>Removes a client, if it is in the tree. The client and its children are sent their unconfirmed payloads.</summary>
     public void Remove(RelayClient client)
     {
         if (!_pages.Remove(client, out var page))
@@ -55,7 +56,9 @@ internal sealed class ForwardingTree
         _hasChanged = true;
     }
 
-    /// <summary>Takes a page's report. What it says about other links than its own is ignored: they may just have ended.</summary>
+    /// <summary>
+    /// Handles a page's report. Events for links that the page does not have are ignored, because a link may just have ended.
+    /// </summary>
     public void Take(RelayClient client, ForwardingReport report, Instant now)
     {
         if (Find(client) is not { } page)
@@ -75,7 +78,7 @@ internal sealed class ForwardingTree
         _hasChanged |= page.Tier != PageTier.Leaf && page.Bandwidth < TreePage.Minima.MinBandwidth;
     }
 
-    /// <summary>Does what is due.</summary>
+    /// <summary>Checks the links' deadlines and replans the tree, if either is due.</summary>
     public void Advance(int roomSize, Instant now)
     {
         if (Sender.StartTimeLimits(now))

@@ -8,7 +8,7 @@ internal sealed class PageLink
     /// <summary>For both ends together. Two descriptions and their candidates take a fraction of it.</summary>
     private const int MaxSignalBytes = 64 << 10;
 
-    /// <summary>The window grows by one payload for so many that come in time.</summary>
+    /// <summary>The window grows by one payload for every this many payloads that are confirmed before a repair.</summary>
     private const int WindowGrowth = 8;
 
     private static readonly TimeSpan OpenLimit = TimeSpan.FromSeconds(15);
@@ -26,7 +26,7 @@ internal sealed class PageLink
     /// <summary>The congestion window. Without it, an overloaded parent would upload only what the relay has already repaired.</summary>
     private int _window;
 
-    /// <summary>The longest patience since nothing was owed.</summary>
+    /// <summary>The longest time-out of any payload since the link was last idle.</summary>
     private TimeSpan _patience;
 
     private PageLink(ForwardingContext context, TreePage parent, TreePage child, Instant now)
@@ -43,7 +43,7 @@ internal sealed class PageLink
 
     public bool IsOpen => _isOpenAtParent && _isOpenAtChild;
 
-    /// <summary>The time at which the link has failed, unless it opens or delivers.</summary>
+    /// <summary>The time at which the link fails, unless it opens or its oldest payload is confirmed.</summary>
     public Instant Deadline => !IsOpen ? _openBy : _owed.TryPeek(out var owed) ? owed.Payload.SentAt + owed.Patience : Instant.Never;
 
     /// <summary>Tells two pages to connect.</summary>
@@ -58,7 +58,7 @@ internal sealed class PageLink
     public void NoteOpen(TreePage end) => (end == Parent ? ref _isOpenAtParent : ref _isOpenAtChild) = true;
 
     /// <summary>Passes a signal to the other end.</summary>
-    /// <returns>False if the ends have signalled too much.</returns>
+    /// <returns>False if the link's signalling limit would be exceeded.</returns>
     public bool TrySignal(TreePage from, string text)
     {
         var total = _signalBytes + text.Length + RoomNotices.Reserve;
@@ -78,14 +78,14 @@ internal sealed class PageLink
         _owedBytes += payload.Length;
         var seconds = Math.Min(_owedBytes * Parent.Downlinks.Count / TreePage.Minima.MinBandwidth, MaxSendingTime.TotalSeconds);
 
-        // The parent's time begins when it would have been repaired, so that it is not blamed for its own parent.
+        // Start the time-out when the parent would have its repair, so that the parent is not penalised for a failure upstream.
         var patience = (Parent.Uplink?._patience ?? TimeSpan.Zero) + MinPatience + TimeSpan.FromSeconds(seconds);
         _patience = patience > _patience ? patience : _patience;
         _owed.Enqueue((payload, patience));
         payload.KeepFor(Child);
     }
 
-    /// <summary>Notes that the child has all payloads up to a number. If that is a lie, the child itself goes without them.</summary>
+    /// <summary>Records that the child has all payloads up to a number. A child that confirms falsely only loses its own repairs.</summary>
     public void Confirm(long number)
     {
         while (_owed.TryPeek(out var owed) && owed.Payload.Number <= number)
@@ -99,7 +99,7 @@ internal sealed class PageLink
             _patience = TimeSpan.Zero;
     }
 
-    /// <summary>Tells both pages to disconnect, and sends the child what it lacks.</summary>
+    /// <summary>Tells both pages to disconnect, and sends the child its unconfirmed payloads.</summary>
     public void End()
     {
         Parent.Downlinks.Remove(this);
@@ -112,18 +112,18 @@ internal sealed class PageLink
     }
 }
 
-/// <summary>Why a relay has given up a link between pages.</summary>
+/// <summary>Why a link between pages has failed.</summary>
 internal enum PageLinkFailure
 {
-    /// <summary>It did not open.</summary>
+    /// <summary>The link did not open.</summary>
     Unreachable,
 
-    /// <summary>The child says that it has closed.</summary>
+    /// <summary>The child reports that the link has closed.</summary>
     Closed,
 
     /// <summary>The child did not confirm a payload in time.</summary>
     Late,
 
-    /// <summary>The child says that it has got other bytes than the relay has announced.</summary>
+    /// <summary>The child reports bytes that differ from those that the relay announced.</summary>
     Corrupt,
 }

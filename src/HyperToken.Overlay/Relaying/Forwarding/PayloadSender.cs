@@ -3,10 +3,12 @@ using HyperToken.Overlay.Clients;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>Sends large news down one tree: the hash to pages that a parent can serve, and the news themselves to the others.</summary>
+/// <summary>
+/// Sends large news messages down one tree. Pages that a parent can serve get the hash, and the other pages get the message.
+/// </summary>
 internal sealed class PayloadSender(ForwardingContext context)
 {
-    /// <summary>For shorter news, a hash and a confirmation cost the relay more work than the bytes do.</summary>
+    /// <summary>For a shorter message, a hash and a confirmation cost the relay more work than sending it.</summary>
     private const int MinBytes = 16 << 10;
 
     private readonly Queue<ForwardedPayload> _kept = [];
@@ -14,8 +16,8 @@ internal sealed class PayloadSender(ForwardingContext context)
     private long _start;
     private long _end;
 
-    /// <summary>Counts the next news, of any length. Pages that would fall too far behind get what they wait for.</summary>
-    /// <returns>Whether to forward these news with <see cref="Send"/>.</returns>
+    /// <summary>Accounts for the next news message, of any length. Sends repairs to pages that would fall too far behind.</summary>
+    /// <returns>Whether to forward this message with <see cref="Send"/>.</returns>
     public bool Admit(ServerMessage news, int items, Urgency urgency)
     {
         var length = news.In(MessageFormat.Json).Length;
@@ -23,11 +25,11 @@ internal sealed class PayloadSender(ForwardingContext context)
         while (_kept.TryPeek(out var oldest) && (!oldest.IsKept || _end - oldest.Offset > context.Window))
             _kept.Dequeue().RepairAll();
 
-        // A slow page may lose other news, and must not be made to wait for them.
+        // Droppable messages are not forwarded, because a slow page must not be made to wait for them.
         return urgency == Urgency.Certain && length >= MinBytes && context.CanKeep(length);
     }
 
-    /// <summary>Sends the news that were admitted last.</summary>
+    /// <summary>Sends the message that was admitted last.</summary>
     public void Send(ServerMessage news, IReadOnlyList<TreePage> receivers)
     {
         var payload = new ForwardedPayload(news, _start, context);
@@ -57,8 +59,8 @@ internal sealed class PayloadSender(ForwardingContext context)
         _untimed.Add(payload);
     }
 
-    /// <summary>Starts the time limits of what was sent since the last call.</summary>
-    /// <returns>False if nothing was.</returns>
+    /// <summary>Starts the time-outs of the payloads sent since the last call.</summary>
+    /// <returns>False if there are no such payloads.</returns>
     public bool StartTimeLimits(Instant now)
     {
         var hasSent = _untimed.Count > 0;
@@ -69,7 +71,9 @@ internal sealed class PayloadSender(ForwardingContext context)
         return hasSent;
     }
 
-    /// <summary>A forwarder gets news for its children even if it has them already, as their author does. Pages skip repetitions.</summary>
+    /// <summary>
+    /// A forwarder gets a message for its children even if it already has it, for example as its author. Pages skip duplicates.
+    /// </summary>
     private static (HashSet<TreePage> Pages, HashSet<PageLink> Links) FindRoutes(IReadOnlyList<TreePage> receivers, int length)
     {
         var (pages, links) = (new HashSet<TreePage>(), new HashSet<PageLink>());

@@ -3,13 +3,15 @@ using HyperToken.Overlay.Supernode;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>A page in a <see cref="ForwardingTree"/>: its place, and how well it has done.</summary>
+/// <summary>A page in a <see cref="ForwardingTree"/>: its position, and how reliable it has been.</summary>
 internal sealed class TreePage(RelayClient client, Instant since)
 {
-    /// <summary>Visits are shorter than the lives of peers, and a leaf has only one link.</summary>
+    /// <summary>Lower than for peers, because page visits are short and a leaf has only one link.</summary>
     public static readonly SupernodeMinima Minima = new() { MinUptime = TimeSpan.FromMinutes(5), MinConnections = 1 };
 
-    /// <summary>One complaint stays below this, so a single liar removes no forwarder that serves others.</summary>
+    /// <summary>
+    /// One failure stays below this threshold, so a single lying child cannot demote a forwarder that serves other children.
+    /// </summary>
     private const double MaxBlame = 1.4;
 
     private static readonly TimeSpan HalfLife = TimeSpan.FromMinutes(5);
@@ -23,7 +25,7 @@ internal sealed class TreePage(RelayClient client, Instant since)
 
     public PageTier Tier { get; set; }
 
-    /// <summary>The link from its parent. While there is no open one, the relay sends it everything.</summary>
+    /// <summary>The link from the page's parent. Until it is open, the relay sends the page everything.</summary>
     public PageLink? Uplink { get; set; }
 
     public List<PageLink> Downlinks { get; } = [];
@@ -31,15 +33,15 @@ internal sealed class TreePage(RelayClient client, Instant since)
     /// <summary>The id of the parent whose link has failed last.</summary>
     public string? FailedParent { get; private set; }
 
-    /// <summary>The time from which it may get a parent again.</summary>
+    /// <summary>The end of the back-off before the page gets another parent.</summary>
     public Instant RetryAt { get; private set; }
 
-    /// <summary>In bytes per second. Only forwarding measures it, so others are assumed to have the minimum.</summary>
+    /// <summary>In bytes per second. A page that has not forwarded yet has no measurement, and is assumed to have the minimum.</summary>
     public double Bandwidth { get; private set; } = Minima.MinBandwidth;
 
     public bool MayForward(Instant now) => client.Forwarding == ForwardingOffer.Forward && _blame.At(now) < MaxBlame;
 
-    /// <summary>Uptime, links and failures are what the relay has seen. The page's word counts only for bandwidth and loss.</summary>
+    /// <summary>The relay observes uptime, links and failures itself. It trusts the page only for bandwidth and loss.</summary>
     public double Score(Instant now)
     {
         var failureRate = _loss + _blame.At(now) + (_lostParents.At(now) / 4);
@@ -50,8 +52,8 @@ internal sealed class TreePage(RelayClient client, Instant since)
     public void Note(PageStatistics statistics) => (Bandwidth, _loss) = (statistics.Bandwidth ?? Bandwidth, statistics.Loss);
 
     /// <summary>
-    /// Notes that its uplink has failed. The relay cannot see which end is at fault. So the parent is blamed, but the more often a
-    /// child fails, the less that counts, and the longer the child waits for the next parent.
+    /// Records that this page's uplink has failed. The relay cannot see which end is at fault, so it penalises the parent. The more often a
+    /// child fails, the smaller the penalty, and the longer the child's back-off.
     /// </summary>
     public void NoteFailure(PageLink link, Instant now)
     {
@@ -70,7 +72,7 @@ internal sealed class TreePage(RelayClient client, Instant since)
 
     public void Send(ServerMessage message)
     {
-        // The next connection of a page that is away knows nothing of the links and payloads of this one.
+        // Queue nothing for a disconnected page: links and payload numbers mean nothing on its next connection.
         if (client.IsListening)
             client.Send(message, Urgency.Certain);
     }

@@ -6,7 +6,7 @@ namespace HyperToken.Overlay.Relaying;
 /// </summary>
 internal sealed class TreePlanner(IReadOnlyCollection<TreePage> pages, ForwardingContext context)
 {
-    /// <summary>A forwarder uploads each broadcast at most so many times.</summary>
+    /// <summary>A forwarder uploads each broadcast at most this many times.</summary>
     private const int FanOut = 6;
 
     private const int PagesPerBranch = 1 + FanOut;
@@ -51,7 +51,7 @@ internal sealed class TreePlanner(IReadOnlyCollection<TreePage> pages, Forwardin
 
     private void Staff(PageTier tier, int wanted, Queue<TreePage> candidates)
     {
-        // A surplus stays up to a point, so that a room whose size swings is not rebuilt each time.
+        // Tolerate up to twice the forwarders needed, so that the tree is not rebuilt whenever the room's size fluctuates.
         var present = pages.Where(page => page.Tier == tier).OrderByDescending(page => page.Downlinks.Count).ToArray();
         foreach (var page in present.Skip(2 * wanted))
             Move(page, PageTier.Leaf);

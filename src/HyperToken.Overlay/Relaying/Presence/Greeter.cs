@@ -2,13 +2,13 @@ using HyperToken.Overlay.Clients;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>Tells clients that have connected their ids, which other clients there are, and where to find other relays.</summary>
+/// <summary>Sends each new client its id, the list of other clients, and the addresses of other relays.</summary>
 internal sealed class Greeter(ClientList own, RemoteClientList remote, RemoteRelayList relays, ModuleRequests module, Func<ulong> secrets)
 {
     /// <summary>How many other relays a welcome names. A client needs one that works, and welcomes should stay short.</summary>
     private const int RelaysInWelcome = 5;
 
-    /// <summary>Earlier versions of <c>hypertoken.js</c> would hand the news of relays to their pages.</summary>
+    /// <summary>Earlier versions of <c>hypertoken.js</c> would pass <c>relay:relays</c> on to the application.</summary>
     private const int FirstVersionWithNews = 2;
 
     private static readonly TimeSpan NewsInterval = TimeSpan.FromSeconds(1);
@@ -18,7 +18,9 @@ internal sealed class Greeter(ClientList own, RemoteClientList remote, RemoteRel
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => _news.Version == relays.AddressesVersion ? Instant.Never : _news.NotBefore;
 
-    /// <summary>Tells the clients when relays have come or gone. During a rolling update, all that they knew at first may go.</summary>
+    /// <summary>
+    /// Notifies clients when the list of relays changes. A rolling update may replace every relay that their welcome named.
+    /// </summary>
     public void Advance(Instant now)
     {
         if (now < NextDeadline)
@@ -41,19 +43,19 @@ internal sealed class Greeter(ClientList own, RemoteClientList remote, RemoteRel
             client.Send(module.Complete(ServerNotices.Welcome(client.Id, ++count, OtherRelays()), client, now), Urgency.Certain);
     }
 
-    /// <summary>Welcomes a client that has come back, and tells it about all others and its room.</summary>
+    /// <summary>Welcomes a client that has resumed its session, and sends it the other clients and its room.</summary>
     public void WelcomeBack(RelayClient client, Instant now)
     {
         var count = own.Count + remote.Announced.Count;
         client.Send(module.Complete(ServerNotices.Welcome(client.Id, count, OtherRelays(), isResumed: true), client, now), Urgency.Certain);
         Introduce([client]);
 
-        // A member asks for its room again, because it has to name its positions.
+        // A member requests its room again, because it has to send its stream positions.
         if (client is { Room: { } room, Member: null })
             client.Send(ServerNotices.RoomJoined(room), Urgency.Certain);
     }
 
-    /// <summary>Tells clients about all others, if they begin in the lobby.</summary>
+    /// <summary>Sends the list of all other clients to the new clients that start in the lobby.</summary>
     public void Introduce(IReadOnlyList<RelayClient> newcomers)
     {
         MessageBatch? remotes = null;

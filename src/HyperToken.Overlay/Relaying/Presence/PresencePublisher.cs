@@ -3,8 +3,8 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// Tells the other relays which clients this one has. It publishes and numbers the changes. A relay that has missed some asks for
-/// the whole roster, which is also broadcast and therefore arrives in order with the changes.
+/// Publishes this relay's list of clients to the other relays, as numbered changes. A relay that has missed changes requests the whole
+/// list, the <i>roster</i>. The roster is also broadcast, so it arrives in order with the changes.
 /// </summary>
 internal sealed class PresencePublisher(RelaySettings settings, ClientList clients, OwnStream stream)
 {
@@ -34,7 +34,7 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => Instant.Min(Instant.Min(_changesAt, _heartbeatAt), _rosterAt);
 
-    /// <summary>Records that a client has come, left or changed its room, to publish it soon.</summary>
+    /// <summary>Records that a client has connected, disconnected or changed rooms. The change is published soon.</summary>
     public void Note(RelayClient client, Instant now, bool hasLeft = false)
     {
         if (_changes.Count == 0)
@@ -43,7 +43,9 @@ internal sealed class PresencePublisher(RelaySettings settings, ClientList clien
         _changes.Add(StateOf(client, hasLeft));
     }
 
-    /// <summary>Records that a member has entered its room elsewhere. The others may hear of this before they hear of that entry.</summary>
+    /// <summary>
+    /// Records that a member has re-entered its room on another connection. Other relays may receive this before the new entry.
+    /// </summary>
     public void NoteMoved(RelayClient client, Instant now)
     {
         Note(client, now);

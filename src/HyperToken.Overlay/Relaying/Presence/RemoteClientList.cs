@@ -4,19 +4,19 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// The clients of all other relays. It tells this relay's clients when one of them comes or leaves, but only while the network is
-/// small. Members of a room are told in any case.
+/// The clients of all other relays. The lobby is notified when one of them connects or disconnects, but only while the network is small.
+/// Rooms are always notified.
 /// </summary>
 internal sealed class RemoteClientList(
     RelaySettings settings, ClientList own, RoomList rooms, RoomMoves moves, SyncQueue sync, RelayCounters counters)
 {
-    /// <summary>The clients that the lobby was told about, and so must be told about when they leave.</summary>
+    /// <summary>The clients that were announced to the lobby. Their departure must be announced too.</summary>
     private readonly HashSet<RemoteClient> _announced = [];
 
     /// <summary>The number of clients.</summary>
     public int Count { get; private set; }
 
-    /// <summary>The clients that newcomers are told about.</summary>
+    /// <summary>The clients that are announced to new clients.</summary>
     public IReadOnlyCollection<RemoteClient> Announced => _announced;
 
     /// <summary>Applies what a relay reports about one of its clients.</summary>
@@ -43,7 +43,7 @@ internal sealed class RemoteClientList(
             return;
         }
 
-        // A room that is deserted at one relay can get a newcomer at another, before that knows. Only one of them has the state then.
+        // A room can become empty at one relay while a client joins it at another. Then only one of the two has the state, so synchronize.
         var member = room is null ? null : state.Member;
         if (member is not null && member.Entry != client.Member?.Entry && member.FoundState != rooms.HasState(room!))
             sync.Want(relay);

@@ -4,7 +4,7 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>What this relay knows of another one: its clients, and the version of that list.</summary>
+/// <summary>The local record of another relay: its clients, and the version of that list.</summary>
 internal sealed class RemoteRelay
 {
     public RemoteRelay(PeerId id, ulong incarnation)
@@ -18,7 +18,7 @@ internal sealed class RemoteRelay
     /// <summary>The relay's incarnation, a number that grows with every start.</summary>
     public ulong Incarnation { get; }
 
-    /// <summary>The number of heartbeats that this relay had sent when it last heard from the other one.</summary>
+    /// <summary>The local heartbeat count when the last message from the remote relay arrived.</summary>
     public long LastHeard { get; set; }
 
     /// <summary>The version of <see cref="Clients"/>: that of the last <c>Presence</c> with changes or of the last roster.</summary>
@@ -32,25 +32,25 @@ internal sealed class RemoteRelay
     /// <summary>The time from which the relay may be asked for its roster again.</summary>
     public Instant AskAgainAt { get; set; }
 
-    /// <summary>The roster received so far, or null if none is incomplete.</summary>
+    /// <summary>The pages received so far of an incomplete roster, or null.</summary>
     public RosterDraft? Draft { get; set; }
 
-    /// <summary>Messages that wait for news of the clients that sent them.</summary>
+    /// <summary>Letters that wait for a presence update about their senders.</summary>
     public EarlyLetters Early { get; } = new();
 
-    /// <summary>The sequence number of the last batch from this relay, to detect repeated ones.</summary>
+    /// <summary>The sequence number of the last batch from the remote relay, to detect duplicates.</summary>
     public ulong LastLetters { get; set; }
 
-    /// <summary>The highest version of its list of clients that the relay has named, or null if it has named none yet.</summary>
+    /// <summary>The highest version of its client list that the remote relay has announced, or null before the first.</summary>
     public ulong? NamedVersion { get; set; }
 
-    /// <summary>Whether its clients are known.</summary>
+    /// <summary>Whether <see cref="Clients"/> is up to date.</summary>
     public bool IsKnown => NamedVersion <= Version;
 
-    /// <summary>The last place in its stream that this relay has heard of. Null if none, as with relays that keep no rooms.</summary>
+    /// <summary>The last known position in the remote relay's stream. Null if there is none, as with relays that keep no rooms.</summary>
     public Place? Place { get; set; }
 
-    /// <summary>The number of the copy that the relay is fetching from this one, and its remaining pages.</summary>
+    /// <summary>The id and the remaining pages of the snapshot that the remote relay is fetching from this relay.</summary>
     public (ulong Number, IEnumerator<SyncPage> Pages)? Copy { get; set; }
 }
 
@@ -72,7 +72,7 @@ internal sealed class RemoteClient
     /// <summary>The client's room, or null.</summary>
     public string? Room { get; set; }
 
-    /// <summary>Its record as a member, if the relays keep its room for it.</summary>
+    /// <summary>The client's member record, or null if it is not a <see cref="RoomMember"/>.</summary>
     public MemberState? Member { get; set; }
 }
 
@@ -122,7 +122,7 @@ internal sealed class RosterDraft
 internal static class RemoteMessage
 {
     /// <summary>Reads a message.</summary>
-    /// <param name="client">The id of the client that is said to have sent the message.</param>
+    /// <param name="client">The id of the alleged sender.</param>
     /// <param name="bytes">The message as the client sent it.</param>
     /// <param name="relay">The relay that passed it on.</param>
     /// <param name="maxUnpackedBytes">The maximum length of a compressed message when it is unpacked.</param>

@@ -5,7 +5,7 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>The other relays of the network, and what they say about their clients.</summary>
+/// <summary>Tracks the other relays of the network, and applies their presence updates.</summary>
 internal sealed class RemoteRelayList(
     RelaySettings settings, PresencePublisher publisher, RemoteClientList clients, LetterReceiver letters, SyncQueue sync,
     RelayCounters counters)
@@ -18,7 +18,9 @@ internal sealed class RemoteRelayList(
 
     public IReadOnlyCollection<RemoteRelay> All => _relays.Values;
 
-    /// <summary>Whether there has ever been another relay. It may only be cut off, and then gets by repair what is published.</summary>
+    /// <summary>
+    /// Whether another relay has ever been seen. It may only be partitioned, and will then receive published messages by repair.
+    /// </summary>
     public bool HasKnownAny { get; private set; }
 
     /// <summary>The addresses at which clients can connect to other relays.</summary>
@@ -63,7 +65,7 @@ internal sealed class RemoteRelayList(
         return relay;
     }
 
-    /// <summary>Forgets a relay that is gone, together with its clients.</summary>
+    /// <summary>Removes a relay that is gone, together with its clients.</summary>
     public void Forget(RemoteRelay relay, Departure departure, Instant now)
     {
         letters.HandOver(relay, Instant.Never);
@@ -71,13 +73,13 @@ internal sealed class RemoteRelayList(
         SetAddress(relay, address: null);
         _relays.Remove(relay.Id.Prefix);
 
-        // Its last writes may have reached only some of the others.
+        // The relay's last writes may have reached only some of the remaining relays.
         sync.Forget(relay);
         if (relay.Place?.Position > 0 && _relays.Count > 0)
             sync.Want(_relays.Values.MinBy(other => other.Id.Prefix - relay.Id.Prefix)!);
     }
 
-    /// <summary>Forgets the relays that have been silent for too long.</summary>
+    /// <summary>Removes the relays that have been silent for too long.</summary>
     public void ForgetSilent(Instant now)
     {
         foreach (var silent in _relays.Values.Where(relay => SilenceOf(relay) >= settings.SilenceLimit).ToArray())
@@ -152,7 +154,7 @@ internal sealed class RemoteRelayList(
     /// </summary>
     private TimeSpan SilenceOf(RemoteRelay relay) => (publisher.Heartbeats - relay.LastHeard - 1) * settings.HeartbeatInterval;
 
-    /// <summary>Whether a relay may report this state. It may speak only for its own clients.</summary>
+    /// <summary>Validates a client's state. A relay may report only on its own clients.</summary>
     private bool IsClientOf(RemoteRelay relay, ClientState state)
     {
         if (ClientId.TryReadHome(state.Id, out var home) && home == relay.Id.Prefix

@@ -2,7 +2,7 @@ using HyperToken.Overlay.Clients;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>The clients of this relay that are told the same: those in the lobby, or those of one kind in a room.</summary>
+/// <summary>A group of this relay's clients that receive the same messages: the lobby, or the clients of one kind in a room.</summary>
 internal sealed class Audience
 {
     private readonly List<RelayClient> _members = [];
@@ -11,7 +11,7 @@ internal sealed class Audience
 
     public IReadOnlyList<RelayClient> Members => _members;
 
-    /// <summary>Those that forward news for each other. Null until one has offered to.</summary>
+    /// <summary>The members that forward news to each other. Null until a member offers to take part.</summary>
     public ForwardingTree? Tree { get; set; }
 
     public void Add(RelayClient client)
@@ -32,7 +32,7 @@ internal sealed class Audience
         client.Audience = null;
     }
 
-    /// <summary>Sends several messages that must arrive to all members.</summary>
+    /// <summary>Sends all members a batch that must not be dropped.</summary>
     public void Send(MessageBatch messages)
     {
         if (messages.Count == 0)
@@ -73,6 +73,6 @@ public enum Urgency
     /// <summary>A broadcast. The oldest ones are dropped if too many are waiting.</summary>
     Broadcast = 0,
 
-    /// <summary>A message for this client, or one that it needs to understand others. It is delivered, or the connection ends.</summary>
+    /// <summary>A direct message, or a notice on which later messages depend. It is delivered, or the connection ends.</summary>
     Certain = 1,
 }

@@ -3,9 +3,12 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>A member of a room that the relays keep: a page with a current <c>hypertoken.js</c>, or server code, at any relay.</summary>
-/// <param name="state">Who it is. It must not be changed.</param>
-/// <param name="address">Its id as a client of its present relay.</param>
+/// <summary>
+/// A client for which the relays keep a room's member list, state and history: a page with a current <c>hypertoken.js</c>, or server code,
+/// at any relay.
+/// </summary>
+/// <param name="state">The member's record. Treat it as immutable.</param>
+/// <param name="address">The member's client id at its current relay.</param>
 /// <param name="moduleVersion">The version of <c>hypertoken.js</c> that it uses, or 0.</param>
 internal sealed class RoomMember(MemberState state, string address, int moduleVersion)
 {
@@ -18,33 +21,33 @@ internal sealed class RoomMember(MemberState state, string address, int moduleVe
 
     public string Address => address;
 
-    /// <summary>The member as the others are told of it.</summary>
+    /// <summary>The member, serialized for the other members.</summary>
     public byte[] Json { get; } = RoomNotices.Member(state, address, moduleVersion);
 
-    /// <summary>The memory for its <c>me</c>, which is kept as a text and in <see cref="Json"/>.</summary>
+    /// <summary>The memory for the member's profile, which is stored both as a string and in <see cref="Json"/>.</summary>
     public long Bytes => BytesOf(state.Me);
 
-    /// <summary>When it counts as gone, if it has lost its relay.</summary>
+    /// <summary>The end of the grace period, if the member has lost its relay.</summary>
     public Instant LeavesAt { get; set; } = Instant.Never;
 
-    /// <summary>Returns the member for another relay.</summary>
+    /// <summary>Converts the member for a snapshot that another relay fetches.</summary>
     public ClientState ToCopy(string room) => new() { Id = address, Room = room, Module = moduleVersion, Member = state };
 
     public static long BytesOf(string me) => 3L * me.Length;
 
-    /// <summary>Whether what another relay says of a member can be passed on to pages.</summary>
+    /// <summary>Whether a member record from another relay is safe to pass on to pages.</summary>
     public static bool IsValid(MemberState member) => ClientId.TryReadHome(member.Id, out _) && member.User.Length <= MaxUser
         && double.IsFinite(member.Rank) && member.Me.Length <= MemberMessage.MaxMe
         && (member.Me.Length == 0 || MemberMessage.IsJson(member.Me));
 }
 
 /// <summary>
-/// The members of one room, by ids that stay when they move to another relay. News of a move come from two relays, in any order. So
-/// each entry of a member has a number, and the highest counts.
+/// The members of one room. A member keeps its id when it moves to another relay. Both relays report the move, and their reports arrive in
+/// any order. So a member numbers its requests to enter, and the highest number wins.
 /// </summary>
 internal sealed class MemberList(RoomNews news, RoomBudget budget)
 {
-    /// <summary>A room remembers so many of those who have left, and two more for each member.</summary>
+    /// <summary>A room remembers this many departed members, plus two for each current member.</summary>
     private const int MinDeparted = 32;
 
     private static readonly Comparer<MemberState> ByRank = Comparer<MemberState>.Create((one, other) =>
@@ -54,7 +57,7 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
     private readonly SortedSet<MemberState> _pages = new(ByRank);
     private readonly PriorityQueue<RoomMember, Instant> _lost = new();
 
-    /// <summary>The last entry of those who have left.</summary>
+    /// <summary>The last entry number of each departed member.</summary>
     private readonly Dictionary<string, ulong> _departed = [];
     private readonly Queue<string> _departures = [];
 
@@ -67,7 +70,7 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
 
     public double LastRank => _pages.Max?.Rank ?? 0;
 
-    /// <summary>The length of all <c>me</c>.</summary>
+    /// <summary>The total length of all profiles.</summary>
     public long ProfileLength { get; private set; }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
@@ -75,7 +78,7 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
 
     public RoomMember? Find(string id) => _members.GetValueOrDefault(id);
 
-    /// <summary>Whether the others have been told that a member has left, and not that it is back.</summary>
+    /// <summary>Whether a member's departure was announced, and the member has not returned.</summary>
     public bool HasLeft(string id) => !_members.ContainsKey(id) && _departed.ContainsKey(id);
 
     /// <summary>Whether a member has entered again since this entry.</summary>
@@ -96,10 +99,10 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
             news.AddMemberChange(member.Json);
     }
 
-    /// <summary>Lets a member leave, unless it is at another address by now.</summary>
+    /// <summary>Removes a member, at once or after a grace period, unless it has moved to another address.</summary>
     /// <param name="id">The member.</param>
     /// <param name="address">The address that is gone.</param>
-    /// <param name="departure">How it has gone.</param>
+    /// <param name="departure">How the member has left.</param>
     /// <param name="now">The current time.</param>
     public void Leave(string id, string address, Departure departure, Instant now)
     {
@@ -112,7 +115,7 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
             _lost.Enqueue(member, member.LeavesAt = now + departure.Grace);
     }
 
-    /// <summary>Removes the members that have not turned up at a relay in time.</summary>
+    /// <summary>Removes the members whose grace period has expired.</summary>
     public void Advance(Instant now)
     {
         while (NextDeadline <= now)
@@ -149,19 +152,19 @@ internal sealed class MemberList(RoomNews news, RoomBudget budget)
     }
 }
 
-/// <summary>How a client has gone.</summary>
-/// <param name="IsLost">Whether it has gone without a goodbye.</param>
-/// <param name="Grace">For how long it stays a member, so that it can turn up at another relay unnoticed.</param>
+/// <summary>How a client has left.</summary>
+/// <param name="IsLost">Whether the connection ended without a graceful close.</param>
+/// <param name="Grace">How long the client stays a member, so that it can move to another relay unnoticed.</param>
 internal readonly record struct Departure(bool IsLost, TimeSpan Grace)
 {
     public static readonly Departure Goodbye = new(IsLost: false, TimeSpan.Zero);
 
-    /// <summary>Its connection has just ended.</summary>
+    /// <summary>The client's connection has just been lost.</summary>
     public static readonly Departure Cut = new(IsLost: true, TimeSpan.FromSeconds(10));
 
-    /// <summary>Its relay has been silent for seconds, so it has had some time already.</summary>
+    /// <summary>The client's relay has timed out. The grace period is shorter, because seconds have already passed.</summary>
     public static readonly Departure Silence = new(IsLost: true, TimeSpan.FromSeconds(4));
 
-    /// <summary>Its relay has waited for it in vain.</summary>
+    /// <summary>The client did not resume its session in time.</summary>
     public static readonly Departure Overdue = new(IsLost: true, TimeSpan.Zero);
 }

@@ -3,7 +3,9 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>Carries out what this relay's members ask: to enter or come back, to be somebody else, to write, and to broadcast.</summary>
+/// <summary>
+/// Handles the requests of this relay's members: enter or re-enter a room, change the profile, write state, and broadcast.
+/// </summary>
 internal sealed class MemberRequests(
     RelaySettings settings,
     Func<ulong> secrets,
@@ -14,8 +16,8 @@ internal sealed class MemberRequests(
     OverlaySender overlay,
     RelayCounters counters)
 {
-    /// <summary>Lets a client enter, and gives it the state, the members, and what it has missed.</summary>
-    /// <returns>Why it cannot, or null.</returns>
+    /// <summary>Admits a client to a room, and sends it the state, the members, and the posts that it has missed.</summary>
+    /// <returns>The reason for a rejection, or null.</returns>
     public string? TryEnter(RelayClient client, RoomRequest request, Instant now)
     {
         var (entry, permit, known) = (request.Entry!, request.Permit, rooms.Find(request.Code));
@@ -58,8 +60,8 @@ internal sealed class MemberRequests(
         return null;
     }
 
-    /// <summary>Carries out a request.</summary>
-    /// <returns>False if the message is none.</returns>
+    /// <summary>Handles a request.</summary>
+    /// <returns>False if the message is not a member's request.</returns>
     public bool TryHandle(RelayClient client, ClientMessage message, RelayTurn turn)
     {
         if (message.Type == ForwardingReport.Type && client.Forwarding != ForwardingOffer.None)
@@ -86,7 +88,7 @@ internal sealed class MemberRequests(
         return true;
     }
 
-    /// <summary>Passes a member's broadcast on, here and to the other relays.</summary>
+    /// <summary>Sends a member's broadcast to the room's local clients and to the other relays.</summary>
     public void Broadcast(RelayClient client, ClientMessage message, RelayTurn turn)
     {
         var (member, room, forwarded) = (client.Member!, rooms.Find(client.Room!)!, message.From(client.Id));
@@ -143,7 +145,7 @@ internal sealed class MemberRequests(
             Replay(client, room, places);
     }
 
-    /// <summary>The new positions come last, so that a member loses nothing if its connection breaks again on the way.</summary>
+    /// <summary>Sends the new positions last, so that a member loses nothing if its connection breaks during the replay.</summary>
     private static void Replay(RelayClient client, Room room, IReadOnlyDictionary<ulong, ulong> places)
     {
         foreach (var post in room.History.Posts.Where(post => post.IsAfter(places) && post.Author != client.Member!.Id))
@@ -171,7 +173,7 @@ internal sealed class MemberRequests(
                 : "The relay has no memory left to keep this room's state");
     }
 
-    /// <summary>A member keeps its rank unless it was seen to leave. Relays that have just started have to take its word for it.</summary>
+    /// <summary>A member keeps its rank unless it was seen to leave. A relay that has just started has to trust the claimed rank.</summary>
     private double RankOf(RoomEntry entry, Room? room, bool hasLeft, Instant now)
     {
         var (claimed, last) = (entry.Profile.Rank, room?.Members.LastRank ?? 0);
@@ -180,7 +182,7 @@ internal sealed class MemberRequests(
             : Math.Max(claimed, room?.Members.Find(entry.Id)?.State.Rank ?? 0);
     }
 
-    /// <summary>A report from outside a room is no error: the page may have left while it was on its way.</summary>
+    /// <summary>A report from outside a room is not an error: the page may have left while the report was in flight.</summary>
     private bool TryTakeReport(RelayClient client, ClientMessage message, Instant now)
     {
         if (ForwardingReport.Read(message) is not { } report)
@@ -205,7 +207,7 @@ internal sealed class MemberRequests(
             return;
         }
 
-        // A page gives way to older pages that keep their ranks among themselves. It can never move ahead.
+        // A page may move behind older pages that exchange their ranks without a relay. It can never move ahead.
         var givesWay = member.Rank > 0 && profile.Rank > member.Rank && RoomState.IsPlausible(profile.Rank, room.Members.LastRank);
         client.Member = new MemberState(member) { Me = profile.Me, Rank = givesWay ? profile.Rank : member.Rank };
         moves.Update(client, room, now);

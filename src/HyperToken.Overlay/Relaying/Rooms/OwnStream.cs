@@ -2,16 +2,19 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>Numbers the posts and writes of this relay's members. Relays see by it what they have missed, and members say it.</summary>
+/// <summary>
+/// Assigns sequence numbers to the posts and writes of this relay's members. Other relays detect gaps by them, and members resume from
+/// them.
+/// </summary>
 internal sealed class OwnStream(Func<ulong> secrets)
 {
     private readonly ulong _id = secrets();
     private ulong _position;
 
-    /// <summary>Whether the relay has ever had a member or state. Until then, others have nothing to copy from it.</summary>
+    /// <summary>Whether the relay has ever had a member or state. Until then, other relays have nothing to copy from it.</summary>
     public bool IsInUse { get; set; }
 
-    /// <summary>The last place that was given out, or null if the stream is not in use.</summary>
+    /// <summary>The last position assigned, or null if the stream is not in use.</summary>
     public Place? End => IsInUse ? new() { Stream = _id, Position = _position } : null;
 
     public Place Next() => new() { Stream = _id, Position = ++_position };

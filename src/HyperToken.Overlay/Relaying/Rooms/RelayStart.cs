@@ -1,8 +1,8 @@
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// The first seconds of a relay. Until it has heard the other relays and copied their rooms, it would tell clients that their rooms
-/// do not exist or have no state. So it is <i>learning</i> then, and requests for rooms wait.
+/// The start-up phase of a relay. Room requests wait until the relay has discovered the other relays and copied their rooms. Otherwise it
+/// would report existing rooms as missing or without state.
 /// </summary>
 internal sealed class RelayStart(RelaySettings settings, RemoteRelayList relays, SyncQueue sync, RemotePosts posts)
 {
@@ -26,7 +26,7 @@ internal sealed class RelayStart(RelaySettings settings, RemoteRelayList relays,
 
     public bool IsLearning { get; private set; }
 
-    /// <summary>Whether the relay knows who is in which room, so that it has use for copies of the rooms.</summary>
+    /// <summary>Whether the relay knows which clients are in which room. Snapshots of rooms are useless before that.</summary>
     public bool MayCopy { get; private set; } = true;
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
@@ -42,8 +42,8 @@ internal sealed class RelayStart(RelaySettings settings, RemoteRelayList relays,
         posts.Defer();
     }
 
-    /// <summary>Ends the learning if it is time.</summary>
-    /// <returns>Whether it has just ended.</returns>
+    /// <summary>Ends the start-up phase once the rooms are copied, or at the time-out.</summary>
+    /// <returns>Whether this call ended the phase.</returns>
     public bool Advance(Instant now, bool isAlone)
     {
         if (!IsLearning)
@@ -68,8 +68,8 @@ internal sealed class RelayStart(RelaySettings settings, RemoteRelayList relays,
     }
 
     /// <summary>
-    /// Returns until when a relay that knows no other expects news of a room. The relay through which all others have joined cannot
-    /// tell a restart from its first start, until they find it. Only a client that names a code from some relay suggests a restart.
+    /// Returns how long a relay that knows no other relay waits for an unknown room. A bootstrap relay cannot distinguish a restart from
+    /// its first start until the other relays reconnect. The only hint is a request for a generated code that this relay has not issued.
     /// </summary>
     public Instant ExpectsUntil(string code, Instant now) =>
         RoomCode.LooksCreated(code) && !_created.Contains(code) ? _foundBy : now;

@@ -1,6 +1,6 @@
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>Gives rooms the posts of other relays. At a relay that has just started, they wait for a copy of the earlier ones.</summary>
+/// <summary>Adds the posts of other relays to rooms. During start-up, it buffers them until the earlier history has been copied.</summary>
 internal sealed class RemotePosts(RoomSettings settings, RoomList rooms)
 {
     private const int MaxDeferred = 100_000;
@@ -8,7 +8,7 @@ internal sealed class RemotePosts(RoomSettings settings, RoomList rooms)
     private List<(Room Room, RoomPost Post)>? _deferred;
     private long _deferredBytes;
 
-    /// <summary>Takes a post. The caller settles the room.</summary>
+    /// <summary>Adds a post. Call <see cref="RoomList.Settle"/> afterwards.</summary>
     public void Add(Room room, RoomPost post, Instant now)
     {
         if (_deferred is { Count: < MaxDeferred } && (_deferredBytes += post.Cost) <= settings.MaxHistoryBytes)
@@ -17,7 +17,7 @@ internal sealed class RemotePosts(RoomSettings settings, RoomList rooms)
             room.History.Add(post, mayWait: true, now);
     }
 
-    /// <summary>Has posts wait until <see cref="Release"/>.</summary>
+    /// <summary>Buffers posts until <see cref="Release"/> is called.</summary>
     public void Defer() => _deferred = [];
 
     public void Release(Instant now)

@@ -4,12 +4,12 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// A room, as every relay of the network has it. The relays keep the list, the state and the last broadcasts for its <i>members</i>.
-/// <i>Plain</i> clients, such as the original ones and pages with an earlier module, only hear who comes and goes, and what is said.
+/// One relay's replica of a room. Every relay keeps the member list, the state and the recent broadcasts for the room's <i>members</i>.
+/// <i>Plain</i> clients, such as the original clients and pages with an earlier module, receive only joins, departures and live messages.
 /// </summary>
 internal sealed class Room
 {
-    /// <summary>About how much memory a room takes that has nothing but its state.</summary>
+    /// <summary>The approximate memory of an empty room, apart from its state.</summary>
     private const int Overhead = 2048;
 
     /// <summary>No application asks for more, and times must not overflow.</summary>
@@ -44,7 +44,7 @@ internal sealed class Room
     /// <summary>All clients of other relays.</summary>
     public HashSet<RemoteClient> Remote { get; } = [];
 
-    /// <summary>The plain ones among them.</summary>
+    /// <summary>The plain clients of other relays.</summary>
     public HashSet<RemoteClient> RemotePlain { get; } = [];
 
     public IEnumerable<RelayClient> OwnClients => Plain.Members.Concat(News.Listing.Members).Concat(News.Counting.Members);
@@ -60,10 +60,10 @@ internal sealed class Room
     /// <summary>Whether the room has state that outlives its last member.</summary>
     public bool IsLasting => KeepState > TimeSpan.Zero && !State.IsEmpty;
 
-    /// <summary>When a deserted room loses its state.</summary>
+    /// <summary>The time at which the state of an empty room expires.</summary>
     public Instant EndsAt { get; set; } = Instant.Never;
 
-    /// <summary>The deadline under which the <see cref="RoomList"/> has filed the room.</summary>
+    /// <summary>The deadline at which the <see cref="RoomList"/> has scheduled the room.</summary>
     public Instant FiledAt { get; set; } = Instant.Never;
 
     /// <summary>Equal at relays that have the same state for the room.</summary>
@@ -79,11 +79,11 @@ internal sealed class Room
 
     public static TimeSpan TimeOf(ulong milliseconds) => TimeSpan.FromMilliseconds((long)Math.Min(milliseconds, MaxKeepMilliseconds));
 
-    /// <summary>.NET's infinite time is -1 ms, and would keep nothing.</summary>
+    /// <summary>Maps .NET's infinite time span to the maximum. It is -1 ms, and would otherwise retain nothing.</summary>
     public static TimeSpan Finite(TimeSpan time) => time == TimeSpan.FromMilliseconds(-1) ? TimeOf(MaxKeepMilliseconds) : time;
 
-    /// <summary>Has the state outlive the last member for at least so long.</summary>
-    /// <returns>False if there is no memory for that.</returns>
+    /// <summary>Retains the state for at least this long after the last member has left.</summary>
+    /// <returns>False if the memory budget does not allow it.</returns>
     public bool TryKeepState(ulong milliseconds, bool isOwn)
     {
         var time = TimeOf(milliseconds);
@@ -99,8 +99,8 @@ internal sealed class Room
         return true;
     }
 
-    /// <summary>Takes the entries that are newer than the room's, and tells the members.</summary>
-    /// <returns>Those that were taken, and those for which there was no room.</returns>
+    /// <summary>Applies the entries that are newer than the room's, and notifies the members.</summary>
+    /// <returns>The entries that were applied, and those that exceeded a limit.</returns>
     public (List<StateEntry> Taken, List<StateEntry> Refused) Write(IEnumerable<StateEntry> entries, string author, string user, bool isOwn)
     {
         // Members that write at the same time can exceed their limit together.
@@ -136,7 +136,7 @@ internal sealed class Room
         _stateBytes = 0;
     }
 
-    /// <summary>Passes on a post whose turn has come.</summary>
+    /// <summary>Delivers a post that is next in its author's order.</summary>
     public void Tell(RoomPost post)
     {
         if (Plain.Count > 0 && !post.Message.IsEmpty)
@@ -146,7 +146,7 @@ internal sealed class Room
         post.Direct = null;
     }
 
-    /// <summary>Passes on a member's broadcast that may get lost, such as a position or a part of a file.</summary>
+    /// <summary>Delivers a member's best-effort broadcast, such as a pointer position or a part of a file.</summary>
     public void Tell(string author, string user, ServerMessage message, IReadOnlySet<string>? direct)
     {
         _counters.Direct += Plain.Send(message, Urgency.Broadcast, direct: direct);
@@ -157,13 +157,15 @@ internal sealed class Room
         News.Add(item, author, Urgency.Broadcast, direct: direct);
     }
 
-    /// <summary>Passes on what a plain client says, or that it has come or gone.</summary>
-    /// <returns>The number of clients that have it from the sender itself.</returns>
+    /// <summary>Delivers a plain client's broadcast to the room's local clients.</summary>
+    /// <returns>The number of clients that received it directly from the sender.</returns>
     public int TellAll(ServerMessage message, Urgency urgency, RelayClient? except = null, IReadOnlySet<string>? direct = null) =>
         Plain.Send(message, urgency, except, direct) + News.Listing.Send(message, urgency, except, direct)
         + News.Counting.Send(message, urgency, except, direct);
 
-    /// <summary>Tells those who follow such notices that clients have come or gone. Members hear of other members in their news.</summary>
+    /// <summary>
+    /// Sends join or leave notices. Notices about members go to plain clients only, because members get these changes in their news.
+    /// </summary>
     public void Announce(MessageBatch notices, bool areMembers)
     {
         Plain.Send(notices);

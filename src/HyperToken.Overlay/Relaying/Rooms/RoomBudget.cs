@@ -1,17 +1,17 @@
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// The memory that all rooms of a relay share. A relay refuses its own clients at the limit. It takes twice as much from other relays,
-/// because they have checked the same limit at the same time, and all copies have to end up equal.
+/// The memory that all rooms of a relay share. A relay rejects its own clients at the limit. It accepts up to twice the limit from other
+/// relays, because relays check the limit concurrently and all replicas must converge.
 /// </summary>
 internal sealed class RoomBudget(RoomSettings settings)
 {
     private const int MaxHeldBytes = 32 << 20;
 
-    /// <summary>The bytes of all <c>me</c> and all state.</summary>
+    /// <summary>The bytes of all profiles and all state.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>The part of them that is state and outlives its room.</summary>
+    /// <summary>The bytes of state that is retained after the last member has left.</summary>
     public long LastingBytes { get; private set; }
 
     /// <summary>The posts of all histories, oldest first.</summary>
@@ -22,7 +22,7 @@ internal sealed class RoomBudget(RoomSettings settings)
     /// <summary>The bytes of posts that wait for earlier ones.</summary>
     public long HeldBytes { get; set; }
 
-    /// <summary>Returns the factor by which a limit is raised for what other relays have accepted.</summary>
+    /// <summary>Returns the factor for a limit: 1 for this relay's clients, and 2 for data that another relay has accepted.</summary>
     public static long SlackOf(bool isOwn) => isOwn ? 1 : 2;
 
     public bool MayHold(long bytes) => HeldBytes + bytes <= settings.Memory.Of(MaxHeldBytes);
@@ -33,7 +33,7 @@ internal sealed class RoomBudget(RoomSettings settings)
         return bytes <= 0 || (Bytes + bytes <= limit && (!isLasting || LastingBytes + bytes <= limit / 2));
     }
 
-    /// <summary>Returns why a room cannot take a member's <c>me</c>, or null if it can.</summary>
+    /// <summary>Returns the reason to reject a member's profile, or null if it fits.</summary>
     public string? CheckProfile(Room? room, string id, string me, bool isOwn)
     {
         var known = room?.Members.Find(id)?.State.Me ?? "";
@@ -45,7 +45,7 @@ internal sealed class RoomBudget(RoomSettings settings)
                 : "The relay has no memory left for rooms";
     }
 
-    /// <summary>Takes memory, or gives it back if the number is negative.</summary>
+    /// <summary>Reserves memory, or releases it if the number is negative.</summary>
     public void Add(long bytes, bool isLasting)
     {
         Bytes += bytes;

@@ -6,8 +6,8 @@ using static HyperToken.Overlay.Clients.JsonFields;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// A member's side of a room that the relays keep, as <c>hypertoken.js</c> has it for pages. Server code enters rooms with it. It
-/// stays the same member over any number of connections, to whichever relay. Instances are not thread-safe.
+/// The client side of the room protocol for server code; <c>hypertoken.js</c> is the equivalent for pages. The member keeps its identity
+/// across reconnections to any relay. Instances are not thread-safe.
 /// </summary>
 internal sealed class RoomClient
 {
@@ -31,13 +31,12 @@ internal sealed class RoomClient
         _view = new RoomView(output);
     }
 
-    /// <summary>The id by which the others know it. Empty until a relay has welcomed it.</summary>
+    /// <summary>The member's id. Empty until the first welcome.</summary>
     public string Id => _view.OwnId;
 
-    /// <summary>Whether it is connected, and the relay has let it in.</summary>
+    /// <summary>Whether the client is connected, and the relay has admitted it to the room.</summary>
     public bool IsInside { get; private set; }
 
-    /// <summary>Its view of the room.</summary>
     public RoomView View => _view;
 
     /// <summary>Whether a type has a meaning for relays or for <c>hypertoken.js</c>, so that members cannot broadcast it.</summary>
@@ -73,7 +72,7 @@ internal sealed class RoomClient
         }
     }
 
-    /// <summary>Tells all others in the room. It is sent again after a loss of the relay, if the next one lacks it.</summary>
+    /// <summary>Broadcasts to the room. After a reconnection, the message is resent if the new relay lacks it.</summary>
     public void Broadcast(string type, ReadOnlySpan<byte> payload, Instant now)
     {
         var writer = MessageOf(type, payload);
@@ -89,7 +88,7 @@ internal sealed class RoomClient
             _output.Send(message);
     }
 
-    /// <summary>Tells one client, without an acknowledgement.</summary>
+    /// <summary>Sends a message to one client, without an acknowledgement.</summary>
     public void SendTo(string id, string type, ReadOnlySpan<byte> payload)
     {
         var writer = new JsonWriter(payload.Length + RoomNotices.Reserve);
@@ -155,7 +154,7 @@ internal sealed class RoomClient
     {
         (IsInside, _rank, _view.OwnUser) = (true, member.GetProperty("rank").GetDouble(), TextOf(member, "user"));
 
-        // A relay that has never heard of this member cannot say what is missing. Only the last posts were in doubt.
+        // A relay that does not know this member cannot report what is missing. Then resend only the posts from around the disconnection.
         var heard = member.TryGetProperty("heard", out var last) ? last.GetUInt64() : (ulong?)null;
         foreach (var post in _posts.Where(post => heard is null ? post.At + Departure.Cut.Grace >= _heardAt : post.Number > heard))
             _output.Send(post.Message);
@@ -175,11 +174,11 @@ internal sealed class RoomClient
     }
 }
 
-/// <summary>How a <see cref="RoomClient"/> wants to be in a room.</summary>
+/// <summary>The options with which a <see cref="RoomClient"/> enters a room.</summary>
 /// <param name="Code">The room.</param>
 internal sealed record RoomWish(string Code)
 {
-    /// <summary>Its <c>me</c>, in JSON.</summary>
+    /// <summary>The member's profile, in JSON.</summary>
     public string Me { get; init; } = "null";
 
     public bool WantsList { get; init; } = true;
@@ -190,7 +189,9 @@ internal sealed record RoomWish(string Code)
 /// <summary>Another client in a room. Its <c>me</c> is JSON.</summary>
 internal sealed record KnownPeer(string Id, string? User, string Me);
 
-/// <summary>Receives what a <see cref="RoomClient"/> sends and learns. Values of JSON are valid only during the call.</summary>
+/// <summary>
+/// Receives the outgoing messages and the events of a <see cref="RoomClient"/>. JSON values are valid only during the call.
+/// </summary>
 internal interface IRoomClientOutput
 {
     /// <summary>Sends a message to the relay.</summary>
@@ -199,7 +200,7 @@ internal interface IRoomClientOutput
     /// <summary>The client is in the room, for the first time or again, and has its state.</summary>
     void Entered();
 
-    /// <summary>The relay does not let the client in.</summary>
+    /// <summary>The relay has rejected the request to enter.</summary>
     void Refused(string reason);
 
     /// <summary>The relay has not carried out a request.</summary>
@@ -207,12 +208,14 @@ internal interface IRoomClientOutput
 
     void Heard(string from, string? user, string type, JsonElement payload, bool isBroadcast);
 
-    /// <summary>At least so many broadcasts of an author are lost.</summary>
+    /// <summary>At least <paramref name="count"/> broadcasts of an author are lost.</summary>
     void Missed(string from, ulong count);
 
-    /// <summary>A peer has joined if it was null before, or has left if it is null now.</summary>
+    /// <summary>
+    /// A peer has changed. <paramref name="before"/> is null if it has joined, and <paramref name="now"/> is null if it has left.
+    /// </summary>
     void PeerChanged(KnownPeer? before, KnownPeer? now);
 
-    /// <summary>A key has another value, which is JSON or empty. Values from a copy have no author.</summary>
+    /// <summary>A key has a new value: JSON, or empty if deleted. Values from a snapshot have no author.</summary>
     void StateChanged(string key, string value, string? from, string? user);
 }

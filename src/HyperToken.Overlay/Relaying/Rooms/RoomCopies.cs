@@ -3,10 +3,10 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>Copies the state of rooms for other relays and for files, and merges their copies into this relay's rooms.</summary>
+/// <summary>Takes snapshots of room state for other relays and for files, and merges such snapshots into this relay's rooms.</summary>
 internal sealed class RoomCopies(RoomList rooms, OwnStream stream, RelayCounters counters)
 {
-    /// <summary>Returns a room's state in parts, with the time for which it still outlives the room.</summary>
+    /// <summary>Returns a room's state in parts, with its remaining retention time.</summary>
     public static IEnumerable<RoomWrites> Of(Room room, int partBytes, Instant now)
     {
         var left = room.EndsAt == Instant.Never ? room.KeepState : room.EndsAt - now;
@@ -15,7 +15,9 @@ internal sealed class RoomCopies(RoomList rooms, OwnStream stream, RelayCounters
             .Select(entries => new RoomWrites { Room = room.Code, KeepMs = keepMs, LeftMs = leftMs, Entries = { entries } });
     }
 
-    /// <summary>Takes entries from another relay or from a file. Those for an unknown room are of use only if they outlive it.</summary>
+    /// <summary>
+    /// Merges entries from another relay or a file. Entries for an unknown room are dropped unless retention time remains.
+    /// </summary>
     public void Merge(RoomWrites writes, Instant now)
     {
         var room = rooms.Find(writes.Room);
@@ -36,7 +38,9 @@ internal sealed class RoomCopies(RoomList rooms, OwnStream stream, RelayCounters
         rooms.Settle(room, now);
     }
 
-    /// <summary>Takes a member from another relay's copy. If no relay has named it, it is between two, and expected soon.</summary>
+    /// <summary>
+    /// Adds a member from a snapshot. If no relay has announced the member, it is moving between relays and gets a grace period.
+    /// </summary>
     public void Expect(ClientState client, Instant now)
     {
         var (known, member) = (rooms.Find(client.Room), client.Member);

@@ -1,15 +1,17 @@
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// Passes on the posts of one room once and in the order of each author, and keeps the last ones for members that come back. An author
-/// whose relay has died sends its last posts again through another. So a post can come twice, or before an earlier one.
+/// Delivers the posts of one room once and in each author's order, and retains recent posts for members that reconnect. An author whose
+/// relay has died resends its last posts through another relay, so posts can arrive twice or out of order.
 /// </summary>
 internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget budget, RelayCounters counters)
 {
     private const int MaxHeld = 4096;
     private const int MaxStreams = 2048;
 
-    /// <summary>A room remembers so many authors that have left, and more if it is large. It knows all whose posts it keeps.</summary>
+    /// <summary>
+    /// A room remembers this many departed authors, and more if it is large. Authors of retained posts are never evicted.
+    /// </summary>
     private const int MinAuthors = 64;
 
     private readonly OrderedDictionary<ulong, ulong> _positions = [];
@@ -21,10 +23,10 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => _held.Count > 0 ? _held[0].Until : Instant.Never;
 
-    /// <summary>The position in each stream up to which the members have been given the posts.</summary>
+    /// <summary>The position in each stream up to which posts have been delivered.</summary>
     public IEnumerable<KeyValuePair<ulong, ulong>> Places => _positions.Keys.Select(each => KeyValuePair.Create(each, PositionIn(each)));
 
-    /// <summary>The posts that are kept, after one without a message for each author whose earlier posts are not.</summary>
+    /// <summary>The retained posts, preceded by an empty marker post for each author whose earlier posts were evicted.</summary>
     public IEnumerable<RoomPost> Posts =>
         _authors.Values.Select(author => author.Dropped).OfType<RoomPost>().Concat(_posts.Select(node => node.Value));
 
@@ -41,7 +43,7 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
     public ulong? LastOf(string author, ulong stay) =>
         _authors.TryGetValue(author, out var known) ? known.Stay == stay ? known.Last : 0 : null;
 
-    /// <summary>Takes a post.</summary>
+    /// <summary>Delivers a post, or holds it back until its predecessor arrives.</summary>
     /// <param name="post">The post.</param>
     /// <param name="mayWait">Whether an earlier post that is missing may still come.</param>
     /// <param name="now">The current time.</param>
@@ -68,7 +70,7 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
         }
     }
 
-    /// <summary>Forgets all posts, because nobody is left who could ask for them.</summary>
+    /// <summary>Drops all posts, because no member is left to request a replay.</summary>
     public void Clear()
     {
         while (_held.Count > 0)
@@ -88,7 +90,7 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
         ? author.Stay == post.Numbers.Stay && post.Numbers.Previous > author.Last
         : post.Numbers.Previous > 0;
 
-    /// <summary>Passes on a post after the waiting ones before it, and then those that have waited for it.</summary>
+    /// <summary>Delivers the author's earlier held posts, then this post, and then the held posts that it unblocks.</summary>
     private void PassOnUpTo(RoomPost post)
     {
         while (FirstHeldOf(post.Author) is >= 0 and var first && IsBefore(_held[first].Post, post))
@@ -133,7 +135,7 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
             counters.PostsRepeated++;
         }
 
-        // Only now, because news that go out earlier must not name a position that they do not reach.
+        // Advance the position last. A batch that was flushed above must not carry the position of a post that it lacks.
         _positions[post.Place.Stream] = Math.Max(_positions.GetValueOrDefault(post.Place.Stream), post.Place.Position);
         if (_positions.Count > MaxStreams)
             _positions.RemoveAt(0);
@@ -144,7 +146,7 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
         if (_authors.TryGetValue(id, out var author))
             return author;
 
-        // At least half of them go, so the search is rare.
+        // Each scan evicts at least half of the authors, so scans are rare.
         if (_authors.Count >= MinAuthors + (2 * (room.Members.Count + _posts.Count)))
         {
             foreach (var (gone, _) in _authors.Where(each => each.Value.Kept == 0 && room.Members.Find(each.Key) is null).ToArray())
@@ -191,10 +193,10 @@ internal sealed class RoomHistory(Room room, RelaySettings settings, RoomBudget 
 
         public ulong Last { get; set; }
 
-        /// <summary>The number of its posts in the history.</summary>
+        /// <summary>The number of the author's posts in the history.</summary>
         public int Kept { get; set; }
 
-        /// <summary>Its last post that the history no longer has, without the message.</summary>
+        /// <summary>The author's last evicted post, without its message.</summary>
         public RoomPost? Dropped { get; set; }
     }
 }

@@ -1,6 +1,8 @@
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>The rooms of the network, and the lobby for clients in none. It opens rooms, keeps their deadlines, and ends them.</summary>
+/// <summary>
+/// The rooms of the network, and the lobby for clients outside rooms. Creates rooms, schedules their deadlines, and removes them.
+/// </summary>
 internal sealed class RoomList(RelaySettings settings, RelayCounters counters)
 {
     private readonly Dictionary<string, Room> _rooms = [];
@@ -16,7 +18,9 @@ internal sealed class RoomList(RelaySettings settings, RelayCounters counters)
 
     public IReadOnlyCollection<Room> All => _rooms.Values;
 
-    /// <summary>If the host stores lasting rooms: the codes of those that have changed or ended since it has cleared this set.</summary>
+    /// <summary>
+    /// The codes of retained rooms that have changed or expired since the host last cleared this set. Null if the host stores no rooms.
+    /// </summary>
     public HashSet<string>? Unsaved { get; set; }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
@@ -26,7 +30,7 @@ internal sealed class RoomList(RelaySettings settings, RelayCounters counters)
 
     public bool HasState(string code) => Find(code)?.State.IsEmpty == false;
 
-    /// <summary>Finds a room, or makes it. The caller settles it.</summary>
+    /// <summary>Finds or creates a room. Call <see cref="Settle"/> afterwards.</summary>
     public Room Open(string code)
     {
         if (!_rooms.TryGetValue(code, out var room))
@@ -42,7 +46,9 @@ internal sealed class RoomList(RelaySettings settings, RelayCounters counters)
             Settle(_byDeadline.Min!, now);
     }
 
-    /// <summary>Does what is due in a room after a change, ends it if it is over, and notes when it needs attention next.</summary>
+    /// <summary>
+    /// Runs a room's due work, and then reschedules the room or removes it if it has expired. Call it after every change.
+    /// </summary>
     public void Settle(Room room, Instant now)
     {
         room.Members.Advance(now);

@@ -3,11 +3,11 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>Moves the clients of all relays between rooms and the lobby, and tells those who have to know.</summary>
+/// <summary>Moves the clients of all relays between rooms and the lobby, and notifies the affected clients and relays.</summary>
 internal sealed class RoomMoves(RoomList rooms, ClientList clients, PresencePublisher presence, OwnStream stream, RelayCounters counters)
 {
     /// <summary>
-    /// Takes a client of this relay out of its room. Clients in the lobby are told neither when it leaves nor when it returns.
+    /// Takes a client of this relay out of its room. The lobby is not notified when a client enters a room or returns from one.
     /// </summary>
     public void MoveToLobby(RelayClient client, Instant now)
     {
@@ -23,7 +23,9 @@ internal sealed class RoomMoves(RoomList rooms, ClientList clients, PresencePubl
             rooms.Lobby.Add(client);
     }
 
-    /// <summary>Moves a client of this relay to a room, or changes who it is there. A member gets no news until it is listening.</summary>
+    /// <summary>
+    /// Moves a client of this relay to a room, or replaces its member record. A member gets no news until it is listening.
+    /// </summary>
     /// <param name="client">The client.</param>
     /// <param name="code">The room.</param>
     /// <param name="member">Its record there, or null for a plain client.</param>
@@ -49,7 +51,7 @@ internal sealed class RoomMoves(RoomList rooms, ClientList clients, PresencePubl
         return room;
     }
 
-    /// <summary>Tells the room and the other relays who a client of this relay is now.</summary>
+    /// <summary>Publishes a local client's current record to its room and to the other relays.</summary>
     public void Update(RelayClient client, Room room, Instant now)
     {
         presence.Note(client, now);
@@ -69,14 +71,16 @@ internal sealed class RoomMoves(RoomList rooms, ClientList clients, PresencePubl
         rooms.Settle(rooms.Find(client.Room!)!, now);
     }
 
-    /// <summary>Removes clients of this relay that have left it, and tells the others in their rooms and in the lobby.</summary>
+    /// <summary>Removes disconnected clients of this relay, and notifies their rooms or the lobby.</summary>
     public void Remove(IReadOnlyCollection<RelayClient> gone, Instant now)
     {
         Leave(gone, client => client.Departure, now);
         rooms.Lobby.Send(new MessageBatch(gone.Where(client => client.Room is null).Select(client => ServerNotices.PeerLeft(client.Id))));
     }
 
-    /// <summary>Moves a client of another relay to another room or to the lobby, or changes who it is, and tells both rooms.</summary>
+    /// <summary>
+    /// Moves a client of another relay to a room or the lobby, or replaces its member record. Notifies the affected rooms.
+    /// </summary>
     public void Move(RemoteClient client, string? code, MemberState? member, Departure departure, Instant now)
     {
         var stays = client.Room == code && client.Member?.Id == member?.Id;
@@ -107,7 +111,7 @@ internal sealed class RoomMoves(RoomList rooms, ClientList clients, PresencePubl
         rooms.Settle(room, now);
     }
 
-    /// <summary>Takes clients of this relay out of their audiences, and tells their rooms.</summary>
+    /// <summary>Takes clients of this relay out of their audiences, and notifies their rooms.</summary>
     private void Leave(IReadOnlyCollection<RelayClient> gone, Func<RelayClient, Departure> departureOf, Instant now)
     {
         foreach (var client in gone)
@@ -139,7 +143,9 @@ internal sealed class RoomMoves(RoomList rooms, ClientList clients, PresencePubl
             Put(room, new RoomMember(member, client.Id, client.ModuleVersion), now);
     }
 
-    /// <summary>A member that has moved may have left a client behind here. Plain clients would take that for somebody else.</summary>
+    /// <summary>
+    /// Also removes the stale local client of a member that has moved. Plain clients would otherwise see the member twice.
+    /// </summary>
     private void Put(Room room, RoomMember member, Instant now)
     {
         var previous = room.Members.Find(member.Id)?.Address;

@@ -3,12 +3,12 @@ using HyperToken.Overlay.Clients;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// Tells the members at this relay what happens in their room. A write to a socket costs far more than its bytes, so a large room gets
-/// its news in batches, and all its members share the bytes of each. A small room, and the first news after a pause, never wait.
+/// Sends a room's <i>news</i> (broadcasts, state writes and member changes) to its members at this relay. A socket write has a high fixed
+/// cost, so a large room gets batches whose bytes all members share. A small room never waits, nor does the first item after a pause.
 /// </summary>
 internal sealed class RoomNews(Room room, RelayCounters counters)
 {
-    /// <summary>Longer items travel alone, so that their authors do not get them back.</summary>
+    /// <summary>Longer items are not batched, so that their authors do not get them back.</summary>
     private const int LongBytes = 16 << 10;
 
     private const int MaxBatchBytes = 64 << 10;
@@ -16,13 +16,13 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
     /// <summary>Rooms with more members at this relay get batches.</summary>
     private const int SmallRoom = 32;
 
-    /// <summary>The pause between batches, for each member at this relay. A write takes a tenth of it.</summary>
+    /// <summary>The interval between batches, per member at this relay. A socket write takes a tenth of this time.</summary>
     private static readonly TimeSpan PausePerMember = TimeSpan.FromMicroseconds(200);
 
-    /// <summary>It holds from 5,000 members on. Below, a room's writes take at most a tenth of a core, however much is said.</summary>
+    /// <summary>Reached at 5,000 members. Below that, a room's socket writes take at most a tenth of a core at any message rate.</summary>
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(1);
 
-    /// <summary>The same for news that are nothing but another number of members.</summary>
+    /// <summary>The interval per member between messages that only update the member count.</summary>
     private static readonly TimeSpan CountPausePerMember = TimeSpan.FromMicroseconds(500);
 
     private readonly List<NewsItem> _items = [];
@@ -43,7 +43,7 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
 
     public int Listeners => Listing.Count + Counting.Count;
 
-    /// <summary>Whether a member has come, changed or left, and those with the list have not been told yet.</summary>
+    /// <summary>Whether a member change is waiting to be sent.</summary>
     public bool OwesMemberChange { get; private set; }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
@@ -69,10 +69,10 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
 
     /// <summary>Adds an item that all members get.</summary>
     /// <param name="item">A broadcast, or changes of the state.</param>
-    /// <param name="author">The member that has it already.</param>
-    /// <param name="urgency">How to treat it if a member is slow.</param>
+    /// <param name="author">The item's author, who does not need it.</param>
+    /// <param name="urgency">How to treat the item if a member is slow.</param>
     /// <param name="stream">The stream of a post.</param>
-    /// <param name="direct">The addresses of members that have it from its author.</param>
+    /// <param name="direct">The addresses of members that received the item directly from its author.</param>
     public void Add(ReadOnlyMemory<byte> item, string? author, Urgency urgency, ulong? stream = null, IReadOnlySet<string>? direct = null)
     {
         if (Listeners == 0)
@@ -89,7 +89,7 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
     }
 
     /// <summary>
-    /// A newcomer knows the present census. If the others know another, the next one is news to somebody, whatever it is.
+    /// A new member knows the current size and host. If the other members were sent different values, this forces the next update.
     /// </summary>
     public void NoteNewcomer(Audience audience)
     {
@@ -114,7 +114,7 @@ internal sealed class RoomNews(Room room, RelayCounters counters)
             _nextCountAt = isSmall ? now : now + (Listeners * CountPausePerMember);
     }
 
-    /// <summary>Sends what waits, at once.</summary>
+    /// <summary>Sends the pending items at once.</summary>
     public void Flush(bool tellsCount = false)
     {
         var census = Census.Of(room);

@@ -4,10 +4,10 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>One message with numbered broadcasts of a member, and its place in the stream of the relay that took it.</summary>
+/// <summary>One message with numbered broadcasts of a member, and its position in the stream of the relay that accepted it.</summary>
 internal sealed class RoomPost
 {
-    /// <summary>About how much memory a post takes beside its message.</summary>
+    /// <summary>The approximate memory of a post, apart from its message.</summary>
     public const int Overhead = 512;
 
     private readonly int _messageLength;
@@ -16,8 +16,8 @@ internal sealed class RoomPost
 
     /// <param name="author">The id of the member.</param>
     /// <param name="user">Its user, or empty.</param>
-    /// <param name="place">The place in the relay's stream.</param>
-    /// <param name="numbers">The place among the author's posts.</param>
+    /// <param name="place">The position in the relay's stream.</param>
+    /// <param name="numbers">The position among the author's posts.</param>
     /// <param name="message">The message in JSON, with its sender's address. Empty if it is no longer kept.</param>
     public RoomPost(string author, string user, Place place, PostNumbers numbers, ReadOnlySpan<byte> message)
     {
@@ -33,10 +33,10 @@ internal sealed class RoomPost
 
     public PostNumbers Numbers { get; }
 
-    /// <summary>The addresses of clients that have it from its author.</summary>
+    /// <summary>The addresses of clients that received the post directly from its author.</summary>
     public IReadOnlySet<string>? Direct { get; set; }
 
-    /// <summary>The history that keeps it.</summary>
+    /// <summary>The history that retains the post.</summary>
     public RoomHistory? History { get; set; }
 
     /// <summary>The post as an item of the news.</summary>
@@ -47,10 +47,10 @@ internal sealed class RoomPost
 
     public int Cost => _messageLength + Overhead;
 
-    /// <summary>The post as news of its own. Thousands may come back at once, and they share it.</summary>
+    /// <summary>The post as a separate news message. It is cached, because thousands of members may reconnect at once.</summary>
     public ServerMessage Replay => _replay ??= RoomNotices.News([Item]).ToMessage();
 
-    /// <summary>Reads what another relay has sent. The message is null for a post that is no longer kept.</summary>
+    /// <summary>Converts a post from another relay. The message is null if that relay has evicted it.</summary>
     public static RoomPost Of(RoomBroadcast sent, ServerMessage? message, IReadOnlySet<string>? direct) =>
         new(sent.Author, sent.User, sent.Place, sent.Post, message is null ? default : message.In(MessageFormat.Json).Span)
         {

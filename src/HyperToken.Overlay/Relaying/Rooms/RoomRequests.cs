@@ -20,10 +20,10 @@ internal sealed class RoomRequests(
 
     private readonly HashSet<RelayClient> _waiting = [];
 
-    /// <summary>The time at which <see cref="Decide"/> has to be called next, if the relay has learned the rooms by then.</summary>
+    /// <summary>The time at which <see cref="Decide"/> has to be called next. There is none during start-up.</summary>
     public Instant NextDeadline => start.IsLearning ? Instant.Never : Instant.EarliestOf(_waiting, client => client.Wait!.Until);
 
-    /// <summary>Carries out a request, or lets the client wait.</summary>
+    /// <summary>Handles a room request, or makes it pending.</summary>
     /// <returns>False if the message is not about rooms.</returns>
     public bool TryHandle(RelayClient client, ClientMessage message, Instant now)
     {
@@ -44,7 +44,7 @@ internal sealed class RoomRequests(
         }
     }
 
-    /// <summary>Forgets the request of a client that has left.</summary>
+    /// <summary>Cancels the pending request of a client that has left.</summary>
     public void Cancel(RelayClient client) => _waiting.Remove(client);
 
     /// <summary>
@@ -71,7 +71,7 @@ internal sealed class RoomRequests(
 
     private bool IsDecided(RoomWait wait, Instant now) => wait.Until <= now || CanEnter(wait.Request);
 
-    // If a room that is to be made exists at another relay, this one has not heard of it yet. The client meets the others when it does.
+    // A room that is created here may already exist at another relay. The two merge when that relay's presence update arrives.
     private bool CanEnter(RoomRequest request) => request.MayMake || rooms.Find(request.Code) is not null;
 
     private void Ask(RelayClient client, ClientMessage message, string? code, Instant now)
@@ -138,7 +138,9 @@ internal sealed class RoomRequests(
         client.Send(request.Answer, Urgency.Certain);
     }
 
-    /// <summary>A client that cannot get into its first room, or back into its last, takes itself to be in none.</summary>
+    /// <summary>
+    /// A client that fails to enter its first room, or to re-enter its last, assumes that it is in the lobby. So move it there.
+    /// </summary>
     private void Refuse(RelayClient client, ServerMessage error, Instant now)
     {
         if (client.Room is null || client is { Member: not null, IsListening: false })
@@ -151,12 +153,12 @@ internal sealed class RoomRequests(
 /// <summary>A client's request for a room.</summary>
 /// <param name="Code">The room.</param>
 /// <param name="IsNew">Whether the relay has chosen the code.</param>
-/// <param name="MayMake">Whether the room is to be made if nobody is in it.</param>
-/// <param name="Entry">Who the client is, if the relays are to keep the room for it.</param>
-/// <param name="Permit">What the application allows it there, or null if the application decides nothing.</param>
+/// <param name="MayMake">Whether to create the room if it does not exist.</param>
+/// <param name="Entry">The client's identity as a member, or null for a plain client.</param>
+/// <param name="Permit">The client's permissions in the room, or null if there is no authorization.</param>
 internal sealed record RoomRequest(string Code, bool IsNew, bool MayMake, RoomEntry? Entry, RoomPermit? Permit)
 {
-    /// <summary>Tells the client that it has entered.</summary>
+    /// <summary>The response to a successful request.</summary>
     public ServerMessage Answer => IsNew ? ServerNotices.RoomCreated(Code) : ServerNotices.RoomJoined(Code);
 }
 
@@ -187,8 +189,8 @@ internal sealed class RoomWait
     /// <summary>The client's messages since the request, oldest first.</summary>
     public Queue<ClientMessage> Meanwhile { get; } = [];
 
-    /// <summary>Keeps a message until the request is decided. A single message may exceed the total limit.</summary>
-    /// <returns>False if too much is waiting. All further messages are refused too.</returns>
+    /// <summary>Queues a message until the request is decided. A single message may exceed the total limit.</summary>
+    /// <returns>False if the queue is full. All further messages are rejected too.</returns>
     public bool TryAdd(ClientMessage message)
     {
         if (_bytes > MaxBytes || Meanwhile.Count == MaxMessages)

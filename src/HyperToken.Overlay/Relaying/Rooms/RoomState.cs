@@ -4,21 +4,21 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
-/// One copy of the object that a room shares. For each key the entry with the highest stamp wins, so copies that have got the same
-/// entries are equal, in whatever order and however often these came. Entries are shared, and must not be changed.
+/// One replica of a room's shared state, a last-writer-wins map. For each key the entry with the highest stamp wins, so replicas converge
+/// regardless of order and duplicates. Entries are shared, and must not be changed.
 /// </summary>
 internal sealed class RoomState
 {
-    /// <summary>The number of characters of keys and values up to which members write.</summary>
+    /// <summary>The limit that members observe for the total length of keys and values.</summary>
     public const int MaxCharacters = 256 << 10;
 
-    /// <summary>A deleted key keeps its entry, so that an older write cannot bring it back.</summary>
+    /// <summary>A deleted key leaves a tombstone, so that an older write cannot bring it back.</summary>
     private const int MaxDeleted = 1000;
 
-    /// <summary>About how much memory an entry takes beside its texts.</summary>
+    /// <summary>The approximate memory of an entry, apart from its strings.</summary>
     private const int EntryCost = 160;
 
-    /// <summary>A time in the year 2248. Much higher stamps would leave no room for later writes.</summary>
+    /// <summary>A time in the year 2248. Later writes could not exceed a much higher stamp.</summary>
     private const double MaxTime = 1L << 43;
 
     private static readonly Comparer<StateEntry> ByAge = Comparer<StateEntry>.Create((one, other) =>
@@ -39,7 +39,7 @@ internal sealed class RoomState
     /// <summary>About how much memory the entries take.</summary>
     public long Bytes => (sizeof(char) * (Characters + _deletedCharacters)) + ((long)EntryCost * _entries.Count);
 
-    /// <summary>Equal for equal copies.</summary>
+    /// <summary>A hash of all entries, to compare replicas.</summary>
     public ulong Digest { get; private set; }
 
     public double LastStamp { get; private set; }
@@ -47,7 +47,7 @@ internal sealed class RoomState
     /// <summary>All entries as one message. Members that enter share it until the next change.</summary>
     public ServerMessage Snapshot => _snapshot ??= RoomNotices.State(_entries.Values);
 
-    /// <summary>Returns a number above another one, and near the date. Its random fraction keeps those of two writers apart.</summary>
+    /// <summary>Returns a stamp above the given one, and near the date. A random fraction breaks ties between writers.</summary>
     public static double StampAfter(double stamp, DateTimeOffset date, ulong random) =>
         Math.Max(date.ToUnixTimeMilliseconds(), Math.Floor(stamp) + 1) + (random % 1024 / 1024.0);
 
@@ -103,7 +103,7 @@ internal sealed class RoomState
     /// <summary>Frees the <see cref="Snapshot"/> of a room that nobody is in.</summary>
     public void DropSnapshot() => _snapshot = null;
 
-    /// <summary>Forgets a key, as if it had never been written.</summary>
+    /// <summary>Removes a key without leaving a tombstone.</summary>
     public void Remove(string key)
     {
         if (!_entries.Remove(key, out var entry))

@@ -19,12 +19,12 @@ internal sealed class RoomSync(
 {
     private const int MaxPageBytes = 256 << 10;
 
-    /// <summary>The bytes around a page on its way to another relay.</summary>
+    /// <summary>The overhead of sending a page to another relay.</summary>
     private const int Wrapping = 200;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
-    /// <summary>Busy rooms always differ a little, so copies must not follow each other without end.</summary>
+    /// <summary>Replicas of busy rooms always differ a little, so without a pause relays would synchronize continuously.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     private ulong _number;
@@ -36,7 +36,7 @@ internal sealed class RoomSync(
 
     private int PageBytes => Math.Min(MaxPageBytes, settings.MaxPayloadBytes / 2);
 
-    /// <summary>Handles what other relays have sent, and asks the next one if it is time.</summary>
+    /// <summary>Handles the messages of other relays, and starts the next synchronization if it is due.</summary>
     public void Advance(RelayTurn turn)
     {
         while (queue.Inbox.TryDequeue(out var letter))
@@ -51,7 +51,7 @@ internal sealed class RoomSync(
         if (queue.Next() is not var (relay, offers))
             return;
 
-        // Any relay would repeat the numbers of its previous start if they did not begin with the time.
+        // Base the number on the clock, so that a restarted relay does not reuse numbers.
         (queue.Source, _number) = (relay, Math.Max(_number + 1, (ulong)turn.Now.Micros));
         var known = rooms.All.Where(room => !room.State.IsEmpty).Select(room => room.Fingerprint).Take(PageBytes / sizeof(ulong));
         var wish = new SyncStart { Known = { known }, WantsHistory = start.IsLearning && !_hasHistory, Offers = offers };

@@ -5,10 +5,10 @@ using static HyperToken.Overlay.Clients.JsonFields;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>A <see cref="RoomClient"/>'s view of its room: the others, the state, and how far it has heard each author.</summary>
+/// <summary>A <see cref="RoomClient"/>'s view of its room: the other clients, the state, and each author's last sequence number.</summary>
 internal sealed class RoomView(IRoomClientOutput output)
 {
-    /// <summary>More than a relay's history holds, so that nothing that it replays is heard twice.</summary>
+    /// <summary>More authors than a relay's history holds, so that no replayed post is delivered twice.</summary>
     private const int MaxAuthors = 20_000;
 
     private readonly Dictionary<string, KnownPeer> _peers = [];
@@ -40,7 +40,7 @@ internal sealed class RoomView(IRoomClientOutput output)
         _snapshot = [];
     }
 
-    /// <summary>Takes the relay's picture of the room.</summary>
+    /// <summary>Applies the relay's snapshot of the room.</summary>
     /// <returns>The entries of the state that the relay lacks.</returns>
     public StateEntry[] EndEntry(JsonElement answer)
     {
@@ -172,7 +172,7 @@ internal sealed class RoomView(IRoomClientOutput output)
                 Tell(item);
         }
 
-        // Links, files and signalling are between pages.
+        // Skip the internal messages that pages exchange for links, files and signalling.
         void Tell(JsonElement item)
         {
             if (TextOf(item, "type") is { } kind && !kind.StartsWith("hypertoken:", StringComparison.Ordinal))
@@ -180,7 +180,7 @@ internal sealed class RoomView(IRoomClientOutput output)
         }
     }
 
-    /// <summary>Notes the number of a broadcast, and reports those that it skips.</summary>
+    /// <summary>Records a broadcast's sequence number and reports any gap. Returns false for a duplicate.</summary>
     private bool IsNext(string author, (ulong Stay, ulong Number) numbers, bool isLost)
     {
         var isKnown = _heard.TryGetValue(author, out var last) || _heardEarlier.TryGetValue(author, out last);

@@ -3,16 +3,16 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Relaying;
 
-/// <summary>The work that waits for <see cref="RoomSync"/>: relays whose state may differ from this one's, and their messages.</summary>
+/// <summary>The pending work of <see cref="RoomSync"/>: relays whose state may differ from the local state, and their messages.</summary>
 internal sealed class SyncQueue
 {
-    /// <summary>For each relay, whether it may also lack something that this one has.</summary>
+    /// <summary>The relays to copy from. The value is true if that relay may also lack some of the local state.</summary>
     private readonly OrderedDictionary<RemoteRelay, bool> _wanted = [];
 
-    /// <summary>They are handled at the end of the input that has brought them.</summary>
+    /// <summary>Synchronization messages, which are handled at the end of the current turn.</summary>
     public Queue<(RemoteRelay From, ByteString Message)> Inbox { get; } = [];
 
-    /// <summary>The relay from which a copy is under way.</summary>
+    /// <summary>The relay from which a snapshot is being fetched.</summary>
     public RemoteRelay? Source { get; set; }
 
     public bool IsIdle => Source is null && !_wanted.Keys.Any(CanAnswer);
@@ -21,10 +21,10 @@ internal sealed class SyncQueue
 
     public void Want(RemoteRelay relay, bool offers = true) => _wanted[relay] = offers || _wanted.GetValueOrDefault(relay);
 
-    /// <summary>Follows a relay's stream, and wants its state if something is missing.</summary>
+    /// <summary>Tracks a relay's stream, and schedules a synchronization if there is a gap.</summary>
     /// <param name="relay">The relay.</param>
-    /// <param name="place">A place that it has named.</param>
-    /// <param name="isNext">Whether that is the place of a new item. Otherwise it is the end of the stream.</param>
+    /// <param name="place">A position that the relay has announced.</param>
+    /// <param name="isNext">True for the position of a new item, false for the end of the stream.</param>
     public void Note(RemoteRelay relay, Place place, bool isNext)
     {
         var known = relay.Place?.Stream == place.Stream ? relay.Place.Position : (ulong?)null;
