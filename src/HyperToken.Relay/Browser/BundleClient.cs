@@ -6,10 +6,13 @@ using Microsoft.Build.Framework;
 using NUglify;
 using NUglify.JavaScript;
 
-/// <summary>A task that MSBuild compiles for .NET Standard 2.0 when it reads Bundle.targets. It is no part of the assembly.</summary>
+/// <summary>
+/// Bundles and minifies the browser client. MSBuild compiles this task for .NET Standard 2.0 from Bundle.targets; it is not part of the
+/// assembly.
+/// </summary>
 public sealed class BundleClient : Microsoft.Build.Utilities.Task
 {
-    // In the order in which NUglify gives them to variables, because few letters that are frequent compress best.
+    // Ordered as NUglify assigns them to variables, because a few frequent letters compress best.
     private const string Letters = "ntirufeoshclavypwbkdgzjmqxABCDEFGHIJKLMNOPQRSTUVWXYZ";
     private const string Import = "(?m)^import .* from \"(.*)\";";
     private const string Word = @"\w+";
@@ -38,7 +41,7 @@ public sealed class BundleClient : Microsoft.Build.Utilities.Task
         return !result.HasErrors;
     }
 
-    /// <summary>A file follows those that it imports, so that their constants are there when it runs.</summary>
+    /// <summary>Puts each file after its imports, so that their constants are initialized when it runs.</summary>
     private string Join(string path)
     {
         if (!_joined.Add(Path.GetFullPath(path)))
@@ -50,7 +53,9 @@ public sealed class BundleClient : Microsoft.Build.Utilities.Task
         return string.Concat(imported) + Regex.Replace(text, path == Entry ? Import : Import + "|^export ", "");
     }
 
-    /// <summary>NUglify leaves them alone. They are the only words that follow a '#', and each class can have the same ones.</summary>
+    /// <summary>
+    /// NUglify does not shorten private members. They are the only words after a '#', and each class can reuse the same short names.
+    /// </summary>
     private static string ShortenPrivateMembers(string text)
     {
         const string Name = "(?<=#)" + Word;
@@ -58,7 +63,9 @@ public sealed class BundleClient : Microsoft.Build.Utilities.Task
         return string.Concat(classes.Select(each => Rename(each, Name, Find(each, Name).Select(name => name.Value).Distinct().ToList())));
     }
 
-    /// <summary>A number is shorter than its declaration. ESLint refuses assignments to constants, so "let" does no harm.</summary>
+    /// <summary>
+    /// Inlines numeric constants, and replaces "const" by the shorter "let". That is safe, because ESLint rejects assignments to constants.
+    /// </summary>
     private static string ShortenConstants(string text)
     {
         foreach (var number in Find(text, @"(?m)^const ([A-Z_]+) = ([\d_ <]+);"))
@@ -81,7 +88,7 @@ public sealed class BundleClient : Microsoft.Build.Utilities.Task
     private static string Rename(string text, string pattern, List<string> names) =>
         Regex.Replace(text, pattern, word => names.Contains(word.Value) ? ShortName(names.IndexOf(word.Value)) : word.Value);
 
-    /// <summary>A second letter could make the name of another member, such as "id".</summary>
+    /// <summary>Appends a number, because a second letter could collide with another member, such as "id".</summary>
     private static string ShortName(int index) =>
         Letters[index % Letters.Length] + (index < Letters.Length ? "" : $"{index / Letters.Length}");
 

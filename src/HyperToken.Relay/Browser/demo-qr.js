@@ -3,7 +3,7 @@
 /** The bytes of data and of error correction in versions 1 to 5. */
 const VERSIONS = [[19, 7], [34, 10], [55, 15], [80, 20], [108, 26]];
 
-/** Says "lowest error correction, mask 0", with its own error correction. */
+/** The format bits for "lowest error correction, mask 0", with their own error correction. */
 const FORMAT = 0x77c4;
 
 /** Returns the rows of a QR code, in which true is dark. There are none for a text of more than 106 bytes. */
@@ -13,7 +13,7 @@ export function qrCode(text) {
   if (index < 0)
     return [];
 
-  // Four bits say that bytes follow, so the length and each of them lie across two code words.
+  // The mode indicator has four bits, so the length and each data byte straddle two code words.
   const [room, correction] = VERSIONS[index];
   const data = [bytes.length, ...bytes, 0].map((byte, i, all) => (all[i - 1] ?? 4) % 16 << 4 | byte >> 4);
   for (let i = 0; data.length < room; i++)
@@ -24,7 +24,7 @@ export function qrCode(text) {
   return rows;
 }
 
-/** Returns rows with everything but the data, whose places are null. */
+/** Returns the rows with the fixed patterns. Cells for data are null. */
 function patterns(size) {
   const rows = Array.from({ length: size }, (_, y) => Array.from({ length: size }, (_, x) => {
     const distanceTo = (left, top) => Math.max(Math.abs(x - left), Math.abs(y - top));

@@ -1,15 +1,15 @@
-// A board for a room. Each visitor keeps their own drawing, and gives it to those who come later. It leaves together with them.
+// A shared drawing board. Each visitor keeps their own drawing, and sends it to later visitors. It disappears when its owner leaves.
 import { qrCode } from "./demo-qr.js";
 import { HyperToken } from "./hypertoken.js";
 
 const ANIMALS = [..."🦊🐙🦉🐳🦔🐝🦜🐢🦄🐸🐼🦩🐌🦋🐧🦖🦁🐨🦀🐬🦓🐞🦒🐘"];
 const PATHS = { direct: "directly", turn: "through a TURN server", relay: "through the relay" };
 
-// Places are counted from the middle of the board. Every screen shows at least so much of it each way, and nobody draws beyond the limit.
+// Coordinates start at the centre of the board. Every screen shows at least NEAR units in each direction. Points are clamped to LIMIT.
 const NEAR = 500;
 const LIMIT = 1500;
 
-/** Without those that people mix up, such as O and 0. */
+/** Omits characters that people confuse, such as O and 0. */
 const LETTERS = "ABCDEFGHJKLMNPQRSTUVWXYZ23456789";
 
 // The relay is where this page came from. The address bar gets the invitation, so that a reload stays in the room.
@@ -59,7 +59,7 @@ const animalOf = ({ look }) => ANIMALS[look % ANIMALS.length] ?? "…";
 /** The golden angle keeps any number of colours far apart. */
 const colorOf = ({ look = 0 }) => `hsl(${20 + look * 137.5} 75% ${[46, 36, 56][Math.floor(look / 8) % 3]}%)`;
 
-/** Of two visitors who have taken the same look at the same moment, one gives way. */
+/** If two visitors have chosen the same look concurrently, the one with the higher id chooses again. */
 function meet({ id, me: look }) {
   others.get(id).look = Number.isInteger(look) && look >= 0 ? look : undefined;
   if (look === client.me && look !== null && id < client.id)
@@ -79,7 +79,7 @@ function chooseLook() {
 
 const onBoard = ([x, y]) => [x, y].map(value => Math.max(-LIMIT, Math.min(LIMIT, Number(value) || 0)));
 
-/** What an artist can do, here or on another screen. */
+/** The actions of an artist, whether local or remote. */
 const actions = {
   show(artist, lines) {
     artist.lines = lines.map(line => line.map(onBoard));
@@ -157,7 +157,7 @@ function follow({ isPrimary, offsetX, offsetY }) {
   if (!isPrimary)
     return;
 
-  // What the pen does in one frame travels together.
+  // Batch the points of one animation frame.
   if (places.length === 0)
     requestAnimationFrame(sendPlaces);
 
@@ -183,7 +183,7 @@ function scaleFor(points) {
   return Math.min(canvas.clientWidth / 2 / reach(0), canvas.clientHeight / 2 / reach(1));
 }
 
-/** Screens have different shapes, so each zooms out until it shows every line. It does not while its own pen is down. */
+/** Screens have different shapes, so each zooms out until it shows every line. The zoom is frozen while the local pen is down. */
 function redraw() {
   const artists = [me, ...others.values()];
   scale = isDrawing ? scale : scaleFor(artists.flatMap(({ lines }) => lines.flat()));
@@ -222,7 +222,7 @@ function addRow(artist, text) {
   add("span", text, "", row);
 }
 
-// Who is here, and how what they draw gets to this screen.
+// List the visitors, and the network path to each.
 setInterval(() => {
   const { peers } = client;
   find("#who").textContent = !isConnected ? "Connecting …" : `${animalOf(me)} ${peers.size > 0 ? `+${peers.size}` : "Invite"}`;

@@ -1,6 +1,6 @@
 /**
- * For the client's option `WebSocket`. In rooms of 18 and more, the page then gets large broadcasts from other such pages, and its relay
- * may have it upload each to six of them. Pages that are connected see each other's IP address, whatever the option `direct` says.
+ * Pass this as the client's `WebSocket` option. In rooms of 18 or more, the page then receives large broadcasts from other such pages, and
+ * may upload each broadcast to six of them. Linked pages see each other's IP address, regardless of the `direct` option.
  */
 export const ForwardingSocket: new (address: string) => object;
 

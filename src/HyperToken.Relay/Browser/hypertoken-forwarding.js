@@ -5,7 +5,7 @@
 // rights and recovery from a lost relay remain the business of the client and the relay.
 import { Session } from "./forwarding/session.js";
 
-/** As much of a WebSocket as the client uses. */
+/** Implements the part of the WebSocket interface that the client uses. */
 export class ForwardingSocket {
   onmessage = null;
   onclose = null;

@@ -8,20 +8,20 @@ export interface SignedOptions<Me = any> extends Options<Me> {
 }
 
 export interface SignedMessage extends Message {
-    /** The id of the key that has signed the message for this room or this client; null if that is not certain. */
+    /** The id of the key that signed the message for this room or this client; null if the message is unsigned or cannot be verified. */
     author: string | null;
 }
 
 /** A signed statement that a key has a value until a certain date. */
 export interface Claim {
-    /** What the claim is about, as `keyOf` returns it. */
+    /** The subject of the claim, as `keyOf` returns it. */
     key: string;
 
     /** The id of the key that has signed the claim. */
     author: string;
     value: string;
 
-    /** The value, if it is no text. TypeScript calls this type `Uint8Array<ArrayBuffer>` from version 5.7 on. */
+    /** The value as bytes. TypeScript calls this type `Uint8Array<ArrayBuffer>` from version 5.7 on. */
     bytes: ReturnType<Uint8Array["slice"]>;
     until: Date;
 }
@@ -30,11 +30,11 @@ export interface ClaimResult {
     /** No claim, one, or two that contradict each other. */
     claims: Claim[];
 
-    /** How many peers keep the claim until its end, at most 20, and how many have answered. */
+    /** How many peers keep the claim until it expires, at most 20, and how many have responded. */
     keepers: number;
     answers: number;
 
-    /** Why peers do not keep the claim, if some do not: the most frequent reason. */
+    /** The most frequent reason for which peers rejected the claim, or null. */
     refusal: "conflict" | "ended" | "tooLongLived" | "tooLarge" | "badSignature" | "full" | "busy" | null;
 
     /** Whether there are two claims. */
@@ -48,17 +48,17 @@ export interface SignedEvents<Messages = AnyMessages, Me = any> extends Omit<Eve
     contradiction: { key: string; claims: [Claim, Claim] };
 }
 
-/** A client that signs what it says, and makes and finds claims. Needs a page with HTTPS, or one at localhost. */
+/** A client that signs its messages, and makes and finds claims. Needs a page with HTTPS, or one at localhost. */
 export class HyperToken<Messages = AnyMessages, Me = any, State = Record<string, any>> extends Client<Messages, Me, State> {
     /** @param address The address of a relay. The default is the server of the page. */
     constructor(address?: string, options?: SignedOptions<Me>);
 
     /**
-     * Claims that a key has a value. If somebody claims another value for it before the claim ends, everybody hears of it.
+     * Claims that a key has a value. If somebody claims another value for it before the claim expires, all listeners are notified.
      * @param key Text or bytes of any length. The network sees only their hash, so every byte counts:
      * pass what people type as `text.trim().normalize()`.
      * @param value At most 4,096 bytes, readable for everybody.
-     * @param until The end, in 1 minute to 366 days.
+     * @param until The expiry, 1 minute to 366 days from now.
      * @param author The key that signs; by default the client's own.
      */
     claim(key: string | BufferSource, value: string | BufferSource, until: Date | number, author?: CryptoKeyPair): Promise<ClaimResult>;
@@ -76,10 +76,10 @@ export class HyperToken<Messages = AnyMessages, Me = any, State = Record<string,
         type: AnyName<Name>, listener: EventListenerOrEventListenerObject | null, options?: boolean | EventListenerOptions): void;
 }
 
-/** Returns the key that this browser keeps for the site. The first call makes it, and asks the browser not to delete it. Other names have other keys. */
+/** Returns the key that this browser stores for the site under a name. The first call creates it, and requests persistent storage. */
 export function loadKey(name?: string): Promise<CryptoKeyPair>;
 
-/** Returns a new key that nobody keeps. */
+/** Returns a new key that is not stored. */
 export function createKey(): Promise<CryptoKeyPair>;
 
 /** Returns the id of a key: the `author` of everything that it signs. */

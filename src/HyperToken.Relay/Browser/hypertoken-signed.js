@@ -1,4 +1,4 @@
-// The client of hypertoken.js, with a key: it signs what it says, checks what others have signed, and makes and finds claims.
+// Extends the client of hypertoken.js with a key: it signs its messages, verifies signed messages, and makes and finds claims.
 // hypertoken-signed.d.ts describes each member, docs/protocol.md the signed messages and the claims.
 import { HyperToken as Client } from "./hypertoken.js";
 
@@ -12,7 +12,7 @@ const MAX_KEYS = 100;
 /** The field of a payload that holds a signed message. */
 const SIGNED = "hypertoken:signed";
 
-/** A signature is valid for ten minutes, so that nobody can repeat a message much later. */
+/** A signature is valid for ten minutes, so that a message cannot be replayed much later. */
 const VALID_FOR = 600_000;
 const MAX_SEEN = 10_000;
 const MAX_ID = 100;
@@ -22,7 +22,7 @@ const MAX_EARLY = 10_000;
 /** In bytes. */
 const MAX_VALUE = 4096;
 
-/** A relay takes so many requests of a client at a time. */
+/** A relay accepts this many concurrent requests from a client. */
 const MAX_REQUESTS = 8;
 
 // Times in milliseconds.
@@ -34,7 +34,7 @@ export class HyperToken extends Client {
   #key;
   #publicKey;
 
-  // Signatures take a moment. All calls keep their order, and what is said after a change of the room is signed for the new one.
+  // Signing is asynchronous. These chains keep calls in order, so that a message after a room change is signed for the new room.
   #lastCall = Promise.resolve();
   #lastChange = Promise.resolve();
   #waiting = 0;
@@ -49,7 +49,7 @@ export class HyperToken extends Client {
 
   #requests = new Requests(message => this.askRelay(message));
 
-  /** Whether somebody listens for contradictions, and whether a relay is still to answer that it tells of them. */
+  /** Whether the page listens for contradictions, and whether the subscription request is pending. */
   #hasListener = false;
   #isSubscribing = false;
 
@@ -91,7 +91,7 @@ export class HyperToken extends Client {
     if (this.#waiting === 0)
       return close();
 
-    // What was said before only needs its signatures, unless there is no connection.
+    // Wait for pending messages to be signed. The time-out covers the case that there is no connection.
     this.#lastCall = Promise.race([this.#lastCall, new Promise(resolve => setTimeout(resolve, CLOSE_LIMIT))]).then(close);
   }
 
@@ -126,7 +126,7 @@ export class HyperToken extends Client {
 
   /** Messages wait until their signatures are checked, and all later events wait for them. */
   dispatchEvent(event) {
-    // The client may have failed before it has these fields.
+    // The base constructor may raise an error event before these fields exist.
     if (!(#key in this))
       return super.dispatchEvent(event);
 
@@ -164,7 +164,7 @@ export class HyperToken extends Client {
     if (!this.#key)
       return say(payload);
 
-    // There may never be a connection.
+    // Bound the queue, because there may never be a connection.
     if (this.#changes > 0 && this.#waiting > MAX_EARLY) {
       const failed = Promise.reject(new Error("Too much waits for the room."));
       failed.catch(error => this.#emit("error", error));
@@ -175,7 +175,7 @@ export class HyperToken extends Client {
     try {
       text = isBinary(payload) ? undefined : JSON.stringify(payload);
     } catch {
-      // The client will fail, too, and report it.
+      // The base class fails on the same payload, and reports the error.
     }
 
     const signed = text === undefined ? payload : this.#lastChange.then(() => this.#sign({ type, to: findReceiver() }, text));
@@ -183,7 +183,7 @@ export class HyperToken extends Client {
     const done = ready.then(say);
     this.#follow(ready);
 
-    // Not everybody looks at this promise. The client reports failures as events, too.
+    // Callers may ignore this promise. The client also reports failures as events.
     done.catch(() => { });
     return done;
   }
@@ -202,7 +202,7 @@ export class HyperToken extends Client {
     return { [SIGNED]: text, publicKey, signature: toBase64(signature) };
   }
 
-  /** Takes a message out of its envelope. Returns nothing if it is not signed; otherwise it gets its author later. */
+  /** Unwraps a message. Returns a promise that sets `author` after verification, or null if there is nothing to verify. */
   #check(message) {
     message.author = null;
     const envelope = message.payload;
@@ -217,7 +217,7 @@ export class HyperToken extends Client {
     const { type, to, at, id } = signed;
     const isMeant = type === message.type && (message.isBroadcast ? to === this.room : this.#ids.has(to));
 
-    // Others can sign anything. Objects may have no text, and long ids would fill the memory.
+    // Signed fields are still untrusted. Converting an object to a string may throw, and long ids would fill the memory.
     const isProper = typeof at === "number" && typeof id === "string" && id.length <= MAX_ID;
     if (!isMeant || !isProper || !(Math.abs(Date.now() - at) < VALID_FOR) || this.#checks >= MAX_CHECKS)
       return null;
@@ -264,7 +264,7 @@ export class HyperToken extends Client {
   #emit(type, detail) { this.dispatchEvent(new CustomEvent(type, { detail })); }
 }
 
-/** Returns a new key, which is gone when the page is. */
+/** Returns a new key that is not stored. */
 export const createKey = () => crypto.subtle.generateKey(CURVE, false, ["sign", "verify"]);
 
 /** Returns the key that the browser keeps for this site under a name. */
@@ -273,14 +273,14 @@ export async function loadKey(name = "hypertoken") {
   opening.onupgradeneeded = () => opening.result.createObjectStore("keys");
   const database = await finished(opening);
   try {
-    // The transaction would end while a key is made.
+    // Create the key first, because the transaction would commit during the wait.
     const fresh = await createKey();
     const keys = database.transaction("keys", "readwrite").objectStore("keys");
     const key = await finished(keys.get(name));
     if (!key) {
       await finished(keys.put(fresh, name));
 
-      // Otherwise the browser may delete the key when it needs room. It may ask the user, so nothing waits for its answer.
+      // Otherwise the browser may evict the key when storage is low. It may prompt the user, so do not await the result.
       navigator.storage?.persist?.().catch(() => { });
     }
 
@@ -293,10 +293,10 @@ export async function loadKey(name = "hypertoken") {
 /** Returns the id of a key's owner, as others see it. */
 export const authorOf = async key => toHex(await hash(await exportKey(key)));
 
-/** Returns by which name the network knows the key of a claim. */
+/** Returns the hash by which the network identifies the key of a claim. */
 export const keyOf = async key => toHex(await hash(toBytes(key)));
 
-/** Asks the relay, again if it was away or busy, and finds the request that an answer is for. */
+/** Sends requests to the relay, and correlates the responses. Retries after a reconnection, or if the relay was busy. */
 class Requests {
   #send;
   #open = new Map();
@@ -328,7 +328,7 @@ class Requests {
     this.#sendNext();
   }
 
-  /** Those that a relay has received may have got lost with it. The others still wait for the connection. */
+  /** Resends the requests that were sent on the lost connection. All other requests are still queued. */
   repeat() { [...this.#open.values()].filter(({ timer }) => timer).forEach(asked => this.#repeat(asked)); }
 
   end(error) {
@@ -358,7 +358,7 @@ class Requests {
   }
 }
 
-/** Relays could send anything, so the page checks the claims itself. It leaves out those that have ended by its own clock. */
+/** Relays are untrusted, so the page verifies the claims itself. It omits claims that have expired by its own clock. */
 async function openClaims(claims, key) {
   try {
     const opened = await Promise.all(claims.map(claim => openClaim(claim, key)));
@@ -366,7 +366,7 @@ async function openClaims(claims, key) {
     if (opened.length <= 2 && statements.size === opened.length)
       return opened.filter(({ until }) => until > Date.now() - CLOCK_TOLERANCE);
   } catch {
-    // The same error as for a claim that is only repeated.
+    // Fall through to the same error as for a duplicate claim.
   }
 
   throw new Error("The relay has sent a wrong claim.");
@@ -395,7 +395,7 @@ const exportKey = async key => new Uint8Array(await crypto.subtle.exportKey("spk
 
 const sign = async (key, bytes) => new Uint8Array(await crypto.subtle.sign(ALGORITHM, key.privateKey, bytes));
 
-/** Returns the id of the author, or null if the signature is not one of the key. */
+/** Returns the id of the author, or null if the signature does not match the key. */
 async function verify({ publicKey, signature }, bytes) {
   try {
     const [key, author] = await readKey(publicKey);
@@ -405,7 +405,7 @@ async function verify({ publicKey, signature }, bytes) {
   }
 }
 
-/** The last keys, because it takes longer to read one than to check a signature. */
+/** Caches recent keys, because importing a key takes longer than verifying a signature. */
 const knownKeys = new Map();
 
 function readKey(publicKey) {

@@ -6,15 +6,15 @@ export type AnyMessages = Record<string, any>;
 
 export interface Options<Me = any> {
     /**
-     * The code of the room to enter, at most 64 characters. If nobody is in it, it begins anew. Null is no room.
-     * Case does not count: `aB3x` and `Ab3X` are one room. Use `exactRoom` for names that people do not type.
+     * The code of the room to enter, at most 64 characters, or null for no room. The room is created if it does not exist. Codes are
+     * case-insensitive: `aB3x` and `Ab3X` are one room. Use `exactRoom` for names that people do not type.
      */
     room?: string | null;
 
-    /** In place of `room`: a name of any length in which case counts. The two Unicode spellings of an accented letter are the same. */
+    /** In place of `room`: a case-sensitive name of any length. Names are compared after Unicode normalization (NFC). */
     exactRoom?: string | null;
 
-    /** Who this client is, such as `{ name, color }`: at most 16,384 characters of JSON. The others get it with `joined`. */
+    /** This client's profile, such as `{ name, color }`: at most 16,384 characters of JSON. Other clients get it with `joined`. */
     me?: Me;
 
     /** False suits rooms of thousands: `peers` is then empty, and `memberCount` is all that the client learns of the others. */
@@ -23,7 +23,7 @@ export interface Options<Me = any> {
     /** For how many milliseconds the relays keep the room's state after the last member has left. By default they allow a day. */
     keepState?: number;
 
-    /** The relay's token, if it requires one. A function is called before each connection, so that it can bring a new token. */
+    /** The relay's token, if it requires one. A function is called before each connection, so that it can refresh the token. */
     token?: string | (() => string | Promise<string>);
 
     /** The addresses of further relays of the same network. The client learns others by itself. */
@@ -39,14 +39,14 @@ export interface Options<Me = any> {
 export interface Peer<Me = any> {
     path: Path;
 
-    /** How long a message to the peer and its answer take, in milliseconds. Null until it is known. Reading `peers` has it measured anew. */
+    /** The round-trip time in milliseconds, or null until it is known. Reading `peers` triggers a new measurement. */
     roundTrip: number | null;
 
-    /** What the peer says about itself, or null. */
+    /** The peer's self-declared profile, or null. */
     me: Me | null;
     isHost: boolean;
 
-    /** Its user, if the relay checks who may do what, and it is not anonymous. */
+    /** The peer's user id, if the relay authorizes clients and the peer is not anonymous. */
     user?: string;
 }
 
@@ -72,7 +72,7 @@ export interface Request<Type extends string = string, Payload = any> {
     type: Type;
     payload: Payload;
 
-    /** Answers with a value, or with what a promise brings. If the promise fails, so does the sender's request. */
+    /** Responds with a value or the result of a promise. If the promise rejects, the sender's request fails. */
     answer(value?: unknown): void;
 }
 
@@ -91,12 +91,12 @@ export interface Progress {
 }
 
 export interface SendOptions {
-    /** For binary content: is called again and again while it travels. */
+    /** Called repeatedly while binary content is being sent. */
     onProgress?: (progress: Progress) => void;
 
     /**
-     * For positions and the like: the message may get lost, and never arrives after a newer one of its type. It replaces one that still
-     * waits, and holds up nothing else.
+     * For positions and the like: the message may get lost, and never arrives after a newer one of its type. It replaces a queued message
+     * of its type, and delays no other messages.
      */
     newestOnly?: boolean;
 }
@@ -118,13 +118,13 @@ export interface Events<Messages = AnyMessages, Me = any> {
     /** A peer is in this client's room. A client that the others have seen leave gets `left` and `joined` for each of them, too. */
     joined: { id: string; me: Me | null; user?: string };
 
-    /** A peer has another `me`. */
+    /** A peer has changed its `me`. */
     changed: { id: string; me: Me | null; user?: string };
 
-    /** The room has another number of members. */
+    /** The number of members has changed. */
     memberCount: { count: number };
 
-    /** This client has become the host, or is the host no longer. */
+    /** This client has become the host, or has stopped being the host. */
     host: { isHost: boolean };
 
     /** A key of `state` has changed, by this client or another. The value of a deleted key is undefined. */
@@ -133,13 +133,13 @@ export interface Events<Messages = AnyMessages, Me = any> {
     /** A peer is no longer in this client's room. */
     left: { id: string };
 
-    /** Messages to a peer take another path. */
+    /** The path to a peer has changed. */
     path: { id: string; path: Path };
 
-    /** So many messages of a peer are lost for good. */
+    /** `count` messages from a peer are lost for good. */
     missed: { from: string; count: number };
 
-    /** The relay has answered `askRelay`, or said something else for which there is no other event. */
+    /** The relay has responded to `askRelay`, or sent a message for which there is no other event. */
     relay: { type: string; [field: string]: unknown };
 
     /** Something has failed. If it was a call, its promise fails with the same error. */
@@ -153,15 +153,15 @@ export type AnyName<Name> = string extends Name ? Name : never;
 
 /**
  * A client of a network of relays.
- * @typeParam Messages The payloads by type, such as `{ chat: string; move: [number, number] }`. Nothing checks that others keep to them.
- * @typeParam Me What clients say about themselves.
+ * @typeParam Messages The payloads by type, such as `{ chat: string; move: [number, number] }`. They are not validated at run time.
+ * @typeParam Me The clients' profiles.
  * @typeParam State The keys and values that the members of a room share.
  */
 export class HyperToken<Messages = AnyMessages, Me = any, State = Record<string, any>> extends EventTarget {
     /** @param address The address of a relay. The default is the server of the page. */
     constructor(address?: string, options?: Options<Me>);
 
-    /** Ends when the client is connected, and in its room if it was given one. It then has the room's `state`. */
+    /** Resolves when the client is connected, and in its room if it was given one. It then has the room's `state`. */
     readonly ready: Promise<string | null>;
 
     /** The id by which the others know this client. Null until it is connected. */
@@ -170,55 +170,60 @@ export class HyperToken<Messages = AnyMessages, Me = any, State = Record<string,
     /** The code of this client's room, or null. */
     readonly room: string | null;
 
-    /** The others in this client's room by their ids. If it is in none, those that are in none either. */
+    /** The other clients in this client's room, by id. Outside rooms, the other clients in the lobby. */
     readonly peers: Map<string, Peer<Me>>;
 
     /** The number of clients in the room, this one included. In a room of thousands it may be a few seconds old. */
     readonly memberCount: number;
 
-    /** Who the relay takes this client for, and what it allows it in its room. */
+    /** This client's authenticated user, and its permissions in its room. */
     readonly access: { readonly user: string | null; readonly mayPublish: boolean; readonly mayWrite: boolean };
 
-    /** Who this client is. Assign a new value to change it; the others get `changed`. */
+    /** This client's profile. Assign a new value to change it; other clients get `changed`. */
     me: Me | null;
 
     /** Whether this client has been in its room the longest. Older versions of this module, and clients of other kinds, do not count. */
     readonly isHost: boolean;
 
     /**
-     * An object that the members of the room share, with at most 262,144 characters of JSON. Assign or delete its keys; for each key the last
-     * writer wins. The values are frozen, so assign a changed copy. It lasts while anybody is in the room, and for `keepState`.
+     * An object that the members of the room share, with at most 262,144 characters of JSON. Assign or delete its keys; for each key the
+     * last writer wins. The values are frozen, so assign a changed copy. The state lasts while the room has members, and then for
+     * `keepState`.
      */
     readonly state: Partial<State>;
 
     /**
-     * Tells everybody in the room. The promise ends when the message is on its way. It can have 5 million characters of JSON. A Blob, an
-     * ArrayBuffer or a typed array travels in parts, and can have 256 MiB. For these, the promise ends when everybody has it who stays.
+     * Sends a message to everybody in the room, and resolves when it is on its way. It can have 5 million characters of JSON. A Blob, an
+     * ArrayBuffer or a typed array is sent in parts, and can have 256 MiB. For these, the promise resolves when every receiver that is
+     * still in the room has the content.
      */
     broadcast<Type extends keyof Messages & string>(type: Type, ...content: Content<Messages[Type], SendOptions>): Promise<void>;
 
     /**
-     * Tells one peer, in whatever room it is. The promise ends when the peer has the message, and fails if the peer has left. Clients of
-     * other kinds acknowledge nothing: for them, it ends when the message is on its way.
+     * Sends a message to one peer, in any room. The promise resolves when the peer has the message, and rejects if the peer has left.
+     * Clients without this module acknowledge nothing: for them, it resolves when the message is on its way.
      */
     send<Type extends keyof Messages & string>(peerId: string, type: Type, ...content: Content<Messages[Type], SendOptions>): Promise<void>;
 
-    /** Asks one peer, which gets the event `request`. It fails if the peer leaves, or does not answer within the timeout of 10,000 ms. */
+    /** Sends one peer a `request` event. Rejects if the peer leaves, or does not respond within the time-out, by default 10,000 ms. */
     request<Answer = any, Type extends keyof Messages & string = keyof Messages & string>(
         peerId: string, type: Type, ...content: Content<Messages[Type], { timeout?: number }>): Promise<Answer>;
 
     /** Opens a new room, enters it, and returns its code. */
     createRoom(): Promise<string>;
 
-    /** Enters a room. If nobody is in it, that fails; with `create` the room begins anew. With `exact`, the code is an `exactRoom`. */
+    /** Enters a room. Fails if the room does not exist, unless `create` is set. With `exact`, the code is an `exactRoom`. */
     joinRoom(code: string, options?: { create?: boolean; exact?: boolean }): Promise<string>;
 
     leaveRoom(): Promise<null>;
 
-    /** Returns a client for a further room, with this one's options and `me`. It has a connection and an id of its own, and closes with this one. */
+    /**
+     * Returns a client for a further room, with this client's options and `me`. It has its own connection and id, and closes with this
+     * client.
+     */
     openRoom(options: Options<Me>): this;
 
-    /** Sends what was said before, says goodbye, and disconnects for good. All further calls fail. */
+    /** Sends the pending messages, leaves gracefully, and disconnects for good. All further calls fail. */
     close(): void;
 
     /** Sends the relay a request for which there is no other method. The answer is an event `relay`. */

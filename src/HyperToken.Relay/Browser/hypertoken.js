@@ -1,9 +1,9 @@
 // HyperToken for web pages. hypertoken.d.ts describes each member, docs/browser-protocol.md the protocol. Bundle.targets joins this
 // file and those in client/ into the one that relays serve, so no two of them may declare the same name.
 //
-// A Client has a Peer for each of the others. A Link carries what is for one peer, over a data Channel or through relays.
-// Speech numbers the broadcasts, and the Hearing of each receiver orders them. The Outbox waits for the RelayConnection.
-// The KeptRoom follows what relays say of the room. For *members* on its list, that replaces what peers tell each other.
+// A Client has a Peer for each other client. A Link carries the messages for one peer, over a data Channel or through relays.
+// Speech numbers the broadcasts, and the Hearing of each receiver orders them. The Outbox is the RelayConnection's send queue.
+// The KeptRoom applies the relay's updates about the room. For the *members* on its list, these replace peer-to-peer updates.
 //
 // To *greet* a peer is to open the link, and to say which broadcasts are for it. Both are then *friends*, and recognize each other
 // at other relays. Messages are *held* until it is clear whether their sender is a friend. A friend that has left but may come back
@@ -64,7 +64,7 @@ export class HyperToken extends EventTarget {
 
   leaveRoom() { return this.#client.rooms.change("room:leave"); }
 
-  /** Relays let a connection into one room, so each further room takes another. */
+  /** A connection can be in only one room, so each further room needs its own client. */
   openRoom(options) {
     const { signal } = this.#client.closing;
     signal.throwIfAborted();

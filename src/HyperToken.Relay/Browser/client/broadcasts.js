@@ -5,18 +5,18 @@ import { MAX_EARLY, PATIENCE } from "./shared.js";
 const MAX_KEPT = 2 << 20;
 const GAP_PAUSE = 500;
 
-/** Keeps the last broadcasts for those who miss some. */
+/** Numbers this client's broadcasts, and retains the recent ones for redelivery. */
 export class Speech {
   last = 0;
 
   #kept = [];
   #size = 0;
 
-  /** The kept broadcasts that a relay has got, and the last of all. Those that went only over direct connections are not among them. */
+  /** The retained broadcasts that were sent to a relay, and the last number posted. Excludes those sent only over direct connections. */
   #posts = [];
   #lastPosted = 0;
 
-  /** Each room has another stream, so nobody can ask for what was said elsewhere. */
+  /** Each room gets a new stream, so that peers cannot request broadcasts from another room. */
   constructor(stream) { this.stream = stream; }
 
   add(text) {
@@ -31,7 +31,7 @@ export class Speech {
     return item;
   }
 
-  /** Notes broadcasts that go to the relay in one message, and returns the numbers by which relays order that. */
+  /** Records broadcasts that go to the relay in one message, and returns the sequence numbers by which relays order that message. */
   post(entries) {
     const first = this.#lastPosted;
     for (const { text, number } of entries) {
@@ -44,7 +44,7 @@ export class Speech {
     return [this.stream, first, this.#lastPosted];
   }
 
-  /** Returns what a new relay lacks. One that has never heard of this client cannot tell, and gets what was in doubt at the loss. */
+  /** Returns the posts that a new relay lacks. A relay that does not know this client gets the posts from around the disconnection. */
   takeUnheard(heard, lostAt) {
     const first = this.#posts.findIndex(({ number, at }) => heard === undefined ? at > lostAt - PATIENCE : number > heard);
     const unheard = first < 0 ? [] : this.#posts.splice(first);
@@ -59,7 +59,7 @@ export class Speech {
   }
 }
 
-/** A member as the sender of messages. It needs no Peer, and outlasts one. */
+/** A member as the sender of messages. An Author needs no Peer, and can outlive its Peer. */
 export class Author {
   user;
   address;
@@ -75,10 +75,10 @@ export class Author {
     this.id = id;
   }
 
-  /** Whether it can be asked for what is missing. Otherwise the relay has given all that there is. */
+  /** Whether the author can be asked to resend missing broadcasts. Otherwise the relay is the only source. */
   get canRepeat() { return this.peer?.isHere && this.peer.link && !this.#owner.isChecked; }
 
-  /** Both ways of a broadcast have to lead through one Hearing. */
+  /** Direct and relayed broadcasts must share one Hearing, so that they are ordered and deduplicated together. */
   attach(peer) {
     if (this.peer !== peer && peer.hearing.hasBegun)
       this.hearing = peer.hearing;
@@ -105,7 +105,7 @@ export class Author {
 
 /** Puts the broadcasts of one client in order, and asks for those that are missing. */
 export class Hearing {
-  /** The peer's room; undefined until it has said so. */
+  /** The peer's room; undefined until the peer has announced it. */
   room;
 
   #stream = 0;
@@ -114,7 +114,7 @@ export class Hearing {
   #gapAt = 0;
   #asked = 0;
 
-  /** Until the first broadcast in turn: the last one from before the start that has come. */
+  /** The number of the last delivered broadcast from before the announced start. Infinity once a later broadcast has arrived. */
   #before = Infinity;
 
   /** The speaker is a Peer or an Author. */
@@ -127,7 +127,7 @@ export class Hearing {
     if (stream < this.#stream)
       return;
 
-    // Without a room, this is all that is left of what was asked for.
+    // A start without a room responds to a resend request: broadcasts before `first` have been evicted.
     if (room === undefined)
       this.#skipTo(first);
     else
@@ -145,7 +145,7 @@ export class Hearing {
     if (stream < this.#stream)
       return;
 
-    // The peer may have said this to the room before it knew of this client.
+    // The peer may have broadcast this before it knew of this client.
     if (number < this.#next)
       return number > this.#before && (this.#before = number) && this.#tell(item);
 

@@ -2,9 +2,9 @@ import { MAX_FLYING, MAX_PIECE } from "./shared.js";
 
 const PATH_PAUSE = 5000;
 
-/** A WebRTC connection: one reliable data channel, and one that neither repeats nor orders. */
+/** A WebRTC connection with two data channels: one reliable, and one unreliable and unordered. */
 export class Channel {
-  /** Null until it is open. */
+  /** Null until the connection is open. */
   path = null;
 
   #peer;
@@ -43,7 +43,7 @@ export class Channel {
 
   send(text) { this.#data.send(text); }
 
-  /** Waits for room. What cannot be sent because the channel has closed is lost. */
+  /** Waits for buffer capacity. The bytes are dropped if the channel has closed. */
   async sendBinary(bytes) {
     while (this.#isInUse && !this.hasRoom)
       await new Promise(resolve => this.#wantRoom.push(resolve));
@@ -70,7 +70,7 @@ export class Channel {
       if (candidate)
         return this.#connection.addIceCandidate(candidate);
 
-      // Without either, the peer has closed the channel. Then this fails, too.
+      // A signal with neither offer nor answer means that the peer has closed the channel. This call then fails, and closes this end.
       await this.#connection.setRemoteDescription(offer ?? answer);
       if (offer)
         await this.#describe("answer");
@@ -81,7 +81,7 @@ export class Channel {
     if (!this.#isInUse)
       return;
 
-    // On a dead path, the peer would not notice.
+    // Signal the close through the relay, because the peer would not notice it on a dead path.
     if (this.isOpen && !isSilent)
       this.#peer.post({ type: "webrtc-close" });
 
@@ -101,7 +101,7 @@ export class Channel {
     this.#peer.post({ type: `webrtc-${kind}`, [kind]: this.#connection.localDescription });
   }
 
-  /** Looks again and again: at first, the browser may not know that the path leads through a TURN server. */
+  /** Polls, because at first the browser may not know that the path leads through a TURN server. */
   async #findPath() {
     const stats = await this.#connection.getStats();
     const all = [...stats.values()];

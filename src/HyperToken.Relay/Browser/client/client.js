@@ -10,23 +10,23 @@ import { Rooms } from "./rooms.js";
 import { PATIENCE, RELAY_FRAME, SMALL_GROUP, toPeer } from "./shared.js";
 import { SharedState } from "./state.js";
 
-/** Types with a meaning for relays. */
+/** Message types that are reserved for relays. */
 const RESERVED = /^(welcome|p2p|(peer|room|relay|hypertoken):.*)$/;
 const MESSAGE_EVENTS = ["message", "request", "progress", "missed"];
 const MAX_BROADCAST = 5 << 20;
 const REPORT_PAUSE = 30_000;
 
-/** After so many milliseconds without a relay, the others have seen this client leave. */
+/** After this many milliseconds without a relay, the other clients have seen this client leave. */
 const ABSENCE = 30_000;
 
-/** Carries out the calls of the page, and hands the relay's messages to the parts that they concern. */
+/** Implements the public API, and dispatches the relay's messages to the client's components. */
 export class Client {
   id = null;
   room = null;
   speech = new Speech(1);
   welcome = {};
 
-  /** The id at this relay. Others give others, but the `id` stays. */
+  /** The client's id at its current relay. It changes with the relay, whereas `id` stays. */
   address = null;
 
   peers = new PeerList(this);
@@ -61,7 +61,7 @@ export class Client {
     this.#relay = new RelayConnection([address, ...relays], options, this);
     this.#ticker = setInterval(() => this.#tick(), 1000);
 
-    // Browsers keep a page for the back button, with its connections open. To the others it would still be there.
+    // The back/forward cache keeps a page's connections open, so other clients would still see the page in the room.
     const on = (type, listener) => globalThis.addEventListener?.(type, listener, this.closing);
     on("pagehide", ({ persisted }) => persisted ? this.#sayGoodbye({ room: this.room, mayReturn: true }) : this.close());
     on("pageshow", ({ persisted }) => persisted && this.#return());
@@ -69,12 +69,12 @@ export class Client {
       on(type, () => this.#relay.checkNow());
   }
 
-  /** Whether the relay checks who may do what. Nothing may go round it then. */
+  /** Whether the relay authorizes clients. If so, no traffic may bypass it. */
   get isChecked() { return this.welcome.isChecked === true; }
 
   get canBeDirect() { return this.#wantsDirect && !this.isChecked; }
 
-  /** What was said before goes first, then the goodbyes. */
+  /** Sends the pending messages, then the goodbyes. */
   close() {
     if (this.closing.signal.aborted)
       return;
@@ -130,7 +130,7 @@ export class Client {
     if (written?.length > MAX_BROADCAST)
       throw new RangeError("This is too long for a broadcast. Make it a Blob.");
 
-    // The message is for the room that was asked for before it.
+    // The message is for the room of the pending room change.
     if (this.rooms.isChanging)
       await this.rooms.waitForChange();
 
@@ -149,7 +149,7 @@ export class Client {
       await this.post(item ?? text, { direct: JSON.stringify(direct), ...order });
   }
 
-  /** The news that a peer has left does not overtake its messages. */
+  /** Holds a peer's other events behind its held messages, so that `left` does not overtake them. */
   emit(type, detail) {
     if (this.#heldEvents && (MESSAGE_EVENTS.includes(type) || detail?.id && this.#heldEvents.some(([, held]) => held.from === detail.id)))
       this.#heldEvents.push([type, detail]);
@@ -157,7 +157,7 @@ export class Client {
       this.#emit(type, detail);
   }
 
-  /** Pages begin to listen, or clear their screen, when the promise for a room has ended. Its first messages come after that. */
+  /** Pages add listeners or clear their screen when the promise for a room resolves. So hold the room's first messages until then. */
   async holdMessagesUntil(arrived) {
     const held = this.#heldEvents = this.#heldEvents?.splice(0) ?? [];
     await arrived;
@@ -168,7 +168,7 @@ export class Client {
     held.forEach(([type, detail]) => this.closing.signal.aborted || this.#emit(type, detail));
   }
 
-  /** Not everybody looks at the promise, so a failure is an event, too. */
+  /** Also reports a rejection as an event, because callers may ignore the promise. */
   report(promise) {
     promise.catch(error => error === this.#lastError || this.emit("error", this.#lastError = error));
     return promise;
@@ -184,7 +184,7 @@ export class Client {
     this.flushSoon();
   }
 
-  /** Everything said in one go travels together. */
+  /** Flushes in a microtask, so that messages from one synchronous run are batched. */
   flushSoon() {
     if (this.#isFlushing)
       return;
@@ -203,7 +203,7 @@ export class Client {
     return this.#isLinksTurn && this.#nextFrame() || this.#nextEntry() || this.#nextFrame();
   }
 
-  /** Takes the relay's welcome, and the time for which this client has heard nothing. */
+  /** Handles the relay's welcome. `silence` is the time since the last message from any relay. */
   opened(welcome, silence) {
     const hasMoved = this.address !== null && this.address !== welcome.peerId;
     this.welcome = welcome;
@@ -240,7 +240,7 @@ export class Client {
       this.emit("relay", message);
   }
 
-  /** Handles what another client has sent, which may be anything. */
+  /** Runs a handler for untrusted input from another client, and reports exceptions as events. */
   guard(sender, handle) {
     try {
       handle();
@@ -249,7 +249,7 @@ export class Client {
     }
   }
 
-  /** Returns nothing for a client that this one does not know. */
+  /** Returns undefined for an unknown client. */
   #receiver(id) {
     this.closing.signal.throwIfAborted();
     if (!id || typeof id !== "string")
@@ -258,7 +258,7 @@ export class Client {
     return this.kept.peerOf(id) ?? this.peers.find(id);
   }
 
-  /** Each receiver confirms its parts of a file, so all have to be known. */
+  /** Each receiver confirms its parts of a file, so all receivers must be known. */
   #receiversOfFiles() {
     const { isActive, list } = this.kept;
     if (isActive && !list.isWanted)
@@ -274,7 +274,7 @@ export class Client {
     for (let next; this.#relay.isOpen && (next = this.next());)
       texts.push(...next);
 
-    // In a large room, the relay's word is enough for members that have everything.
+    // In a large room, the relay's notice is enough for members that have acknowledged everything.
     const needsBye = peer => peer.link && !peer.dormantSince && !(peer.isMember && peer.link.isIdle && this.kept.size > SMALL_GROUP + 1);
     this.peers.all.filter(needsBye).forEach(peer => texts.push(...peer.leave(bye)));
     this.#relay.close(texts);
@@ -304,16 +304,16 @@ export class Client {
   }
 
   #nextEntry() {
-    // What follows a request is for the new room.
+    // Messages behind a room request are for the new room, so they wait for the response.
     if (this.rooms.isAsking)
       return undefined;
 
-    // Clients of other kinds need each broadcast on its own. Outside rooms, they may be anywhere.
+    // Clients without this module cannot read batched broadcasts. In the lobby, such clients may be at any relay.
     const entry = this.outbox.next(this.room && this.peers.audience.every(peer => peer.version), this.kept.isActive);
     return entry?.request ? this.rooms.ask(entry.request) : entry && [entry.write?.() ?? entry.text];
   }
 
-  /** Browsers call this once a minute in a hidden page, so everything compares times. */
+  /** Browsers throttle this timer to once a minute in a hidden page, so components compare times instead of counting ticks. */
   #tick() {
     const now = Date.now();
     this.peers.tick(now);

@@ -7,13 +7,13 @@ const FIRST_PAUSE = 500;
 const MAX_PAUSE = 30_000;
 const HEAD_START = 1000;
 
-/** After a refusal, the next relay may be busy with all clients of the first. Dialling a third as well would double that work. */
+/** After a failure, the next relay may be busy with all clients of the first. Dialling a third as well would double that work. */
 const BUSY_HEAD_START = 4000;
 const ATTEMPT_LIMIT = 20_000;
 
 /**
- * Finds a relay that answers. Each round tries the last one first, because that knows this client; then those that the page has
- * named, and then those that relays have. An address that stays silent holds up the next for seconds only.
+ * Finds a relay that responds. Each round starts with the last relay, which has this client's session. Then come the configured relays, and
+ * then the advertised ones. An unresponsive address delays the next attempt by seconds only.
  */
 export class Dialer {
   #client;
@@ -37,13 +37,13 @@ export class Dialer {
     addresses.forEach(address => this.#add(address, true));
   }
 
-  /** Takes the addresses that a relay has named. A page with HTTPS cannot use those without. */
+  /** Adds the addresses that a relay has advertised. An HTTPS page can use unencrypted addresses only at localhost. */
   learn(addresses) {
     const usable = globalThis.location?.protocol === "https:" ? /^wss:|^ws:\/\/(localhost|127\.0\.0\.1)[:/]/ : /^wss?:/;
     addresses.filter(address => usable.test(address)).forEach(address => this.#add(address, false));
   }
 
-  /** Tries at once. Attempts from before may have begun on a network that is gone. */
+  /** Dials at once, and cancels pending attempts, which may have begun on a network that is gone. */
   dialNow() {
     this.stop();
     this.forgive();
@@ -55,7 +55,7 @@ export class Dialer {
     this.#pause = Math.min(this.#pause * 2, MAX_PAUSE);
   }
 
-  /** Begins with short pauses again. */
+  /** Resets the back-off. */
   forgive() { this.#pause = FIRST_PAUSE; }
 
   stop() {
@@ -64,7 +64,7 @@ export class Dialer {
     this.#relays.forEach(relay => this.#end(relay)?.close(1000));
   }
 
-  /** Each relay gets another session: whoever knows it can take the client's place. */
+  /** Each relay gets a different session, because knowing a session is enough to impersonate the client. */
   #add(address, isGiven) {
     if (!/^(ws|http)s?:/i.test(address))
       throw new TypeError(`${address} is no address of a relay.`);
@@ -77,7 +77,7 @@ export class Dialer {
 
     url.searchParams.set("hypertoken-session", randomText());
 
-    // The relays that were named last are the most likely to run still.
+    // The most recently advertised relays are the most likely to be alive.
     const given = this.#relays.filter(relay => relay.isGiven).length;
     this.#relays.splice(given, 0, { href, url, isGiven });
     this.#relays.splice(given + MAX_RELAYS).forEach(relay => this.#end(relay)?.close(1000));

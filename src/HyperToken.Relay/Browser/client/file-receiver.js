@@ -1,14 +1,14 @@
 import { fromBase64 } from "./shared.js";
 
-/** The bytes of one file, and of all that one peer sends at a time. */
+/** The limit in bytes for one file, and for all files that one peer sends concurrently. */
 export const MAX_FILES = 256 << 20;
 
 const MAX_EARLY_PARTS = 1000;
 
-/** After so many milliseconds without a part, the missing ones count as lost. */
+/** After this many milliseconds without a part, the missing parts count as lost. */
 const PART_LIMIT = 3000;
 
-/** Puts the files of one peer together. */
+/** Reassembles the files from one peer. */
 export class FileReceiver {
   #peer;
   #open = new Map();
@@ -16,7 +16,7 @@ export class FileReceiver {
 
   constructor(peer) { this.#peer = peer; }
 
-  /** Takes the beginning of a file, a part of it, or the news that it ends early. */
+  /** Handles a file's header, one of its parts, or its cancellation. */
   take({ file: id, part = "", at, isOver = false, ...head }) {
     if (isOver)
       return this.#close(id);
@@ -37,7 +37,7 @@ export class FileReceiver {
     this.#add(head.getUint32(0), head.getUint32(4), new Uint8Array(buffer, 8));
   }
 
-  /** Returns how far a file has come without a gap, as soon as that is far enough or no more parts come. */
+  /** Returns the number of contiguous bytes received, once it reaches `upTo` or parts stop arriving. */
   reached(id, upTo) {
     const file = this.#open.get(id);
     this.#heardAt = Date.now();

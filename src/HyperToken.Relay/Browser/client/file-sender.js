@@ -1,7 +1,7 @@
 import { MAX_FILES } from "./file-receiver.js";
 import { ignore, quiet, toBase64 } from "./shared.js";
 
-// Sizes in bytes: of the chunks that are read and confirmed, and of their parts on each way.
+// Sizes in bytes. A file is read and confirmed in chunks. A chunk is sent in parts, whose size depends on the path.
 const CHUNK = 1_200_000;
 const LINK_PART = 24_000;
 const BINARY_PART = 60_000;
@@ -12,8 +12,8 @@ const CHUNKS_IN_FLIGHT = 2;
 let lastFile = 0;
 
 /**
- * Sends binary content chunk by chunk. Where it can, it takes a shortcut that may lose parts: one broadcast through the relay for
- * several receivers, or plain bytes on a data channel for one. Each receiver then says what it has, and gets the rest over its link.
+ * Sends binary content chunk by chunk. Where possible it uses a fast path that may lose parts: one relayed broadcast for several receivers,
+ * or raw bytes on a data channel for one. Each receiver then reports its progress, and gets the rest over its link.
  */
 export async function sendFile(client, peers, type, content, { isBroadcast, onProgress }) {
   const blob = content instanceof Blob ? content : new Blob([content]);
@@ -28,10 +28,10 @@ export async function sendFile(client, peers, type, content, { isBroadcast, onPr
   const sharing = client.room && current.length > 1 ? current : [];
   const read = at => quiet(blob.slice(at, at + CHUNK).arrayBuffer());
 
-  // A link keeps this item also for a peer that is dormant.
+  // Push to the link itself, which keeps the item even for a dormant peer.
   const abort = peer => sent.delete(peer) && peer.link?.push(JSON.stringify({ file, isOver: true })) && client.wake(peer);
 
-  // A broadcast is for those who stay.
+  // A receiver that leaves does not fail a broadcast.
   const forEachPeer = send => quiet(Promise.all([...sent.keys()].map(peer => send(peer).catch(error => {
     abort(peer);
     if (!isBroadcast || peer.isHere)
@@ -73,7 +73,7 @@ function* partsOf({ at, bytes }, length, from = at) {
     yield { at: start, part: bytes.subarray(start - at, start - at + length) };
 }
 
-/** Relays leave out the clients that a broadcast names as reached. */
+/** Lists all other clients as reached directly, so that relays skip them. */
 async function shareChunk(client, sharers, chunk) {
   for (const { at, part } of partsOf(chunk, RELAY_PART)) {
     const others = client.peers.audience.filter(peer => !sharers.includes(peer)).map(peer => peer.address);
@@ -110,7 +110,7 @@ async function sendBinary(channel, chunk) {
   }
 }
 
-/** Files take turns chunk by chunk: all at once would be too much, and a small one should not wait for a large one. */
+/** Interleaves files chunk by chunk. This bounds the queue, and a small file does not wait for a large one. */
 function inTurn(peer, send) {
   const sent = peer.fileTurn.then(send);
   peer.fileTurn = sent.catch(ignore);

@@ -2,13 +2,13 @@ import { Author } from "./broadcasts.js";
 import { MemberList } from "./member-list.js";
 import { VERSION } from "./shared.js";
 
-/** More than a relay's history holds, so that nothing that it replays is heard twice. */
+/** More authors than a relay's history holds, so that no replayed broadcast is delivered twice. */
 const MAX_AUTHORS = 20_000;
 const FULL_ACCESS = Object.freeze({ user: null, mayPublish: true, mayWrite: true });
 
 /**
- * The room as the relays keep it. The page tells its relay each change once, and gets all news from there. After a lost connection it
- * names its position in each relay's stream, and gets the rest.
+ * A room whose members, state and history the relays keep. The page sends each change to its relay once, and receives all updates from
+ * there. After a lost connection it sends its position in each relay's stream, and the relay replays the rest.
  */
 export class KeptRoom {
   /** False outside rooms, and at relays that keep none. It stays true while the client looks for another relay. */
@@ -28,7 +28,7 @@ export class KeptRoom {
   #snapshot = [];
   #unsent = new Set();
 
-  /** The profile that the relay has, and the one in the request that is open. */
+  /** The profile that the relay has, and the profile in the pending room request. */
   #told;
   #asked;
 
@@ -41,7 +41,7 @@ export class KeptRoom {
     this.list = new MemberList(client, memberList !== false);
   }
 
-  /** Returns the field `member` for a request to enter a room, or nothing if the relay cannot keep that. */
+  /** Returns the `member` field for a room request, or undefined if the relay does not keep rooms. */
   describe(isSameRoom) {
     const { id, presence, speech, welcome } = this.#client;
     const [me, rank] = [presence.me, isSameRoom ? presence.rank : null];
@@ -53,7 +53,7 @@ export class KeptRoom {
     };
   }
 
-  /** Takes the relay's answer. The client has heard its previous relay for the last time at `heardAt`. */
+  /** Handles the response to a room request. `heardAt` is the time of the last message on the previous connection. */
   enter(answer, heardAt) {
     const { member, members } = answer;
     if (!member)
@@ -76,7 +76,7 @@ export class KeptRoom {
     this.publish();
   }
 
-  /** Members with a peer stay until that leaves, so the client can go on in the same room at a relay that keeps none. */
+  /** Members that have a Peer stay until the Peer leaves, so the client can continue in the room at a relay that keeps no rooms. */
   leave() {
     this.isActive = false;
     this.access = FULL_ACCESS;
@@ -108,7 +108,7 @@ export class KeptRoom {
     return true;
   }
 
-  /** Tells the relay the client's `me` and rank, if they have changed by the time that it is their turn. */
+  /** Sends the client's `me` and rank to the relay, if they still differ when the outbox reaches this entry. */
   publish() {
     const { presence } = this.#client;
     const profile = () => JSON.stringify({ me: presence.me, rank: presence.rank ?? this.rank });
@@ -116,7 +116,7 @@ export class KeptRoom {
       this.#post("me", () => profile() !== this.#told && (this.#told = profile()));
   }
 
-  /** Tells the relay the value of a key. All that are written before it is their turn share one message. */
+  /** Sends a key's value to the relay. All keys that are written while the entry is queued share one message. */
   write(key) {
     if (!this.isActive || !this.access.mayWrite)
       return;
@@ -195,7 +195,7 @@ export class KeptRoom {
       author.hearUnnumbered(message);
   }
 
-  /** Hands a member's message to its peer. Only links need one. */
+  /** Dispatches a member's message. A Peer is involved only if the member uses a link. */
   #pass(author, message) {
     const { peers } = this.#client;
     author.address = message.fromPeerId;

@@ -4,7 +4,7 @@ import { MAX_FLYING, MAX_PIECE, MAX_WAITING, quiet } from "./shared.js";
 const FIRST_PATIENCE = 1900;
 const MAX_PATIENCE = 30_000;
 
-/** Carries items in order, and repeats after a loss what is not acknowledged. */
+/** A reliable, ordered stream of items to one peer. It retransmits unacknowledged items. */
 export class Link {
   static #count = 0;
 
@@ -36,10 +36,10 @@ export class Link {
 
   get isIdle() { return this.#items.length === 0; }
 
-  /** Whether it holds so little that it can be kept for a peer that may never return. */
+  /** Whether the backlog is small enough to keep for a peer that may never return. */
   get isLight() { return this.#size < MAX_FLYING; }
 
-  /** Returns nothing if too much waits. */
+  /** Returns undefined if the queue is full. */
   push(text) {
     if (this.#size + text.length > MAX_WAITING)
       return undefined;
@@ -106,7 +106,7 @@ export class Link {
     this.#asksAgain ||= asksAgain;
   }
 
-  /** The silence counts from the first call that finds it, because a busy page sees acknowledgements late. */
+  /** The time-out starts at the first call that finds items in flight, because a busy page sees acknowledgements late. */
   isStuck(now) {
     this.#silentSince = this.#sent === 0 ? 0 : this.#silentSince || now;
     if (this.#sent === 0 || Math.abs(now - this.#silentSince) < this.#patience)

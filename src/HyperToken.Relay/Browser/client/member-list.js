@@ -2,8 +2,8 @@ import { readFrozen, withUser } from "./payloads.js";
 import { PATIENCE, SMALL_GROUP } from "./shared.js";
 
 /**
- * The members that the relay has named. There may be thousands, so they are plain records. A member has a Peer only in a small room, or
- * once it gets a message of its own. The page is told of a client while it is on this list, or its peer is in the room.
+ * The members that the relay has listed. There may be thousands, so they are plain records. A member has a Peer only in a small room, or
+ * after a direct message. The page sees a client while it is on this list, or while its Peer is in the room.
  */
 export class MemberList {
   /** The id and rank of the oldest page, as the relay has them. */
@@ -12,7 +12,7 @@ export class MemberList {
   #client;
   #members = new Map();
 
-  /** Members that a new relay does not know yet, and since when. They may be on their way to it. */
+  /** Members that a new relay does not know yet, and since when. They may be reconnecting. */
   #missing = new Map();
 
   constructor(client, isWanted) {
@@ -31,7 +31,7 @@ export class MemberList {
 
   find(id) { return this.#members.get(id); }
 
-  /** Takes the relay's whole list. */
+  /** Replaces the list with the relay's snapshot. */
   replace(members, hasLeft, isRelayNew) {
     const listed = new Set(members.map(({ id }) => id));
     for (const member of this.all) {
@@ -73,7 +73,7 @@ export class MemberList {
     this.#missing.delete(member);
     client.presence.updateSoon();
 
-    // A peer that is no member any more has moved to a relay that keeps no rooms.
+    // A peer that has stopped being a member has moved to a relay that keeps no rooms.
     if (!peer?.isHere)
       client.emit("left", { id });
     else if (peer.isMember)
@@ -92,7 +92,7 @@ export class MemberList {
 
   tick(now) { this.#missing.forEach((since, { id }) => Math.abs(now - since) > PATIENCE && this.remove(id, true)); }
 
-  /** The member has seen this client leave and join. Pages introduce themselves on `joined`, so this one gets the same events. */
+  /** The member has seen this client leave and rejoin. Pages introduce themselves on `joined`, so raise the same events here. */
   #announceAgain({ id, me, user }) {
     this.#client.emit("left", { id });
     this.#client.emit("joined", withUser({ id, me }, user));

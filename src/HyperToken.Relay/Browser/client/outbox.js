@@ -1,13 +1,13 @@
 import { failure, MAX_WAITING, quiet, RELAY_FRAME } from "./shared.js";
 
-/** The messages that wait for the relay. */
+/** The queue of messages for the relay. */
 export class Outbox {
   #entries = [];
   #size = 0;
 
   /**
-   * With a broadcast, `direct` names those who do not need it. An entry takes the place of a waiting one with the same `replaces`.
-   * One with `write` gets its text when it is its turn.
+   * Queues an entry. For a broadcast, `direct` lists the clients that do not need it. An entry replaces a queued entry with the same
+   * `replaces`. An entry with `write` produces its text when it is sent.
    */
   add(entry) {
     const older = entry.replaces && this.#entries.find(({ replaces }) => replaces === entry.replaces);
@@ -26,7 +26,7 @@ export class Outbox {
 
   addFirst(request) { this.#entries.unshift({ text: "", request }); }
 
-  /** Has the broadcasts go first that a new relay lacks. */
+  /** Puts the broadcasts that a new relay lacks at the front of the queue. */
   putBack(speech, heard, lostAt) {
     const entries = speech.takeUnheard(heard, lostAt).map(({ text, number }) => ({ text, number, speech, direct: "[]" }));
     entries.forEach(({ text }) => this.#size += text.length);

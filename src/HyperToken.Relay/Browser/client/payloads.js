@@ -22,16 +22,16 @@ export function writeMessage(message) {
   return hasBytes ? `${text.slice(0, -1)},"hasBytes":true}` : text;
 }
 
-/** Returns the text of a message as its receivers can read it. Other clients get binary data as plain JSON. */
+/** Serializes a message so that all receivers can read it. If any is not a current client, binary data becomes plain JSON. */
 export const textFor = (peers, text, message) =>
   text.endsWith(',"hasBytes":true}') && !peers.every(peer => peer?.isCurrent) ? JSON.stringify(message) : text;
 
 export const payloadOf = ({ payload, hasBytes }) => hasBytes ? JSON.parse(JSON.stringify(payload), readBytes) : payload;
 
-/** Reads JSON as a value that cannot be changed. A change inside it would reach nobody, so it should fail. */
+/** Parses JSON into a deeply frozen value. A mutation would not be replicated, so it should fail. */
 export const readFrozen = text => JSON.parse(text, (_, value) => Object.freeze(value));
 
-/** Only clients of an authenticated user have that field. */
+/** Adds the `user` field only for authenticated clients. */
 export const withUser = (detail, user) => user ? { ...detail, user } : detail;
 
 function readBytes(_, value) {

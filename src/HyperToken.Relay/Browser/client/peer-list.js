@@ -11,21 +11,21 @@ const GOODBYE_LIMIT = 1000;
 const IDLE_LIMIT = 60_000;
 const DORMANT_LIMIT = 86_400_000;
 
-/** The other clients: who is in the room, who may come back, and who is the same one at a new address. */
+/** Tracks the other clients: which are in the room, which may return, and which have moved to a new address. */
 export class PeerList {
   #client;
   #byAddress = new Map();
   #gone = [];
   #movedAt = -Infinity;
 
-  /** Whether the page has looked at the round trips since the last tick. Only then are they worth messages. */
+  /** Whether the page has read the round-trip times since the last tick. Pings are sent only if it has. */
   #isWatched = false;
 
   constructor(client) { this.#client = client; }
 
   get all() { return [...this.#byAddress.values()]; }
 
-  /** Those who hear this client's broadcasts, as far as it knows. */
+  /** The known receivers of this client's broadcasts. */
   get audience() { return this.all.filter(peer => peer.isHere); }
 
   get friends() { return this.all.filter(peer => peer.theirKey); }
@@ -74,7 +74,7 @@ export class PeerList {
 
   known(id, address) { return this.all.find(each => each.id === id) ?? this.#byAddress.get(address); }
 
-  /** Returns the peer for a member. The relay has said who that is and where, so it needs no proof after a move. */
+  /** Returns the peer for a member. The relay vouches for the member's id and address, so a move needs no proof. */
   identify({ id, address, client: version, me = null }, author) {
     const peer = this.known(id, address) ?? this.at(address, version);
     const hasMoved = peer.address !== address;
@@ -97,7 +97,7 @@ export class PeerList {
     return peer;
   }
 
-  /** The relay says that a member has left. The last messages of a friend may come after that, and end with its goodbye. */
+  /** Handles the relay's notice that a member has left. A friend's last messages and its goodbye may arrive later. */
   memberLeft(peer, isLost) {
     const leave = () => peer.link && peer.isHere && peer.isMember && !this.#client.kept.list.find(peer.id) && this.putToSleep(peer);
     if (!peer.link)
@@ -110,7 +110,7 @@ export class PeerList {
       setTimeout(leave, GOODBYE_LIMIT);
   }
 
-  /** Returns the peer at an address, which may be new. Its version is 0 for clients of other kinds. */
+  /** Finds or creates the peer at an address. Its version is 0 if it does not use this module. */
   at(address, version = 0) {
     let peer = this.#byAddress.get(address);
     if (!peer) {
@@ -123,7 +123,7 @@ export class PeerList {
     return peer;
   }
 
-  /** Takes the relay's list of those in the room who are no members of a kept one. */
+  /** Applies the relay's list of the room's plain clients, which are not on the member list. */
   gather(members) {
     this.audience.filter(peer => !peer.isMember && !members.has(peer.address)).forEach(peer => this.left(peer.address));
     members.forEach((version, address) => this.meet(this.at(address, version), members.size));
@@ -146,13 +146,13 @@ export class PeerList {
     this.#client.presence.updateSoon();
   }
 
-  /** The relay says that a client has left. A friend may be on its way to another relay. */
+  /** Handles the relay's notice that a client has left. A friend may be moving to another relay. */
   left(address) {
     const peer = this.#byAddress.get(address);
     if (peer?.isMember)
       return;
 
-    // It may have spoken and left at once.
+    // The client may have sent messages just before it left, so release them.
     if (peer?.held && !peer.isChecked)
       this.#introduce(peer);
 
@@ -177,7 +177,7 @@ export class PeerList {
     this.#client.presence.parted();
   }
 
-  /** Lets a friend leave, but keeps what both have heard of each other, so that neither misses anything if it returns. */
+  /** Makes a friend dormant. Its link and sequence numbers are kept, so that neither side misses messages if it returns. */
   putToSleep(peer) {
     if (!peer.link.isLight)
       return this.forget(peer, true);
@@ -215,7 +215,7 @@ export class PeerList {
     this.all.filter(peer => !peer.dormantSince).forEach(peer => peer.reconnect(this.#hasJustMoved));
   }
 
-  /** Takes a message that has come through a relay. */
+  /** Handles a message that has come through a relay. */
   heard(message) {
     const { fromPeerId: from, targetPeerId, type, payload } = message;
     const kind = type === "p2p" ? payload?.type : undefined;
@@ -267,7 +267,7 @@ export class PeerList {
 
   get #hasJustMoved() { return Date.now() - this.#movedAt < IDLE_LIMIT; }
 
-  /** Clients of other kinds may put further fields beside the payload of a message for one peer. */
+  /** Clients without this module may put further fields beside the payload of a direct message. */
   #heardPlain(peer, from, item, isBroadcast) {
     if (item.newest && peer?.isCurrent)
       return peer.hearNewest({ ...item, isBroadcast });

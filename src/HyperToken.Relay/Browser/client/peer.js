@@ -14,11 +14,11 @@ const ACK_PAUSE = 50;
 const PING_PAUSE = 2000;
 const CHANNEL_LIMIT = 15_000;
 
-/** Another client, and all ways to it. */
+/** Another client, with the link and the data channel to it. */
 export class Peer {
   version = 0;
 
-  /** Whether it hears the broadcasts, from which one on, and the stream of its last greeting. */
+  /** Whether the peer receives this client's broadcasts, from which number on, and the stream in which it was last greeted. */
   isHere = false;
   since = 1;
   greeted = 0;
@@ -26,13 +26,13 @@ export class Peer {
   held = null;
   isChecked = false;
 
-  /** Whether the relays keep the room for both, and so say who the peer is. */
+  /** Whether both clients are members of a room that the relays keep. The relay then vouches for the peer's identity. */
   isMember = false;
   user;
   canRepeat = true;
   hearing = new Hearing(this);
 
-  /** Friends have given each other keys. */
+  /** Set once the peer is a friend: both sides have exchanged keys. */
   theirKey = null;
 
   leftAt = 0;
@@ -43,7 +43,7 @@ export class Peer {
   files = new FileReceiver(this);
   questions = new Questions(this);
 
-  /** Ends when the last chunk of a file that waits for this peer has had its turn. */
+  /** Resolves when the last queued file chunk for this peer has been sent. */
   fileTurn = Promise.resolve();
 
   #client;
@@ -69,12 +69,12 @@ export class Peer {
 
   get path() { return this.channel?.path ?? "relay"; }
 
-  /** Whether it knows profiles, the state, questions, binary data in objects, and the faster ways of files. */
+  /** Whether the peer supports profiles, shared state, requests, binary data in objects, and the fast paths for files. */
   get isCurrent() { return this.version >= VERSION; }
 
   tell(type, detail) { this.member.emit(type, withUser({ ...detail, from: this.id }, this.user)); }
 
-  /** The peer is in the room. One that was dormant also gets the broadcasts that it has missed. */
+  /** Marks the peer as present in the room. A dormant peer also gets the broadcasts that it has missed. */
   enter() {
     this.isHere = true;
     this.#isBack = this.dormantSince > 0;
@@ -84,7 +84,7 @@ export class Peer {
       this.since = this.#client.kept.list.find(this.id)?.since ?? this.#client.speech.last + 1;
   }
 
-  /** Messages that it has not acknowledged fail, although it gets them if it returns. */
+  /** Rejects the promises of unacknowledged messages, although the peer still receives them if it returns. */
   fallAsleep() {
     this.dormantSince = Date.now();
     this.#fail(new Error(`${this.id} has left.`));
@@ -114,7 +114,7 @@ export class Peer {
     return this.link.push(item) ?? failure(new Error("Too much waits for this peer."));
   }
 
-  /** Returns nothing if the relay has to carry this, or still carries earlier broadcasts. */
+  /** Returns a falsy value if the relay has to carry this broadcast, or still carries earlier ones. */
   tellDirectly(item) {
     if (!this.channel?.isOpen || this.#hears !== this.#client.speech)
       return null;
@@ -123,7 +123,7 @@ export class Peer {
     return this.link.push(item);
   }
 
-  /** Returns false if the relay has to carry what waits. */
+  /** Returns false if the relay has to carry the queued items. */
   flush() {
     if (!this.channel?.isOpen)
       return false;
@@ -157,7 +157,7 @@ export class Peer {
     if (frame.again || hasForgotten)
       this.greet(true);
 
-    // Relays limit messages, so one acknowledges all that comes in a short time.
+    // Relays have a rate limit, so delay acknowledgements to combine them.
     if (this.path !== "relay" || this.link.hasMore || frame.more)
       this.#client.wake(this);
     else if (this.link.owes && !this.#ackTimer)
@@ -169,7 +169,7 @@ export class Peer {
     this.hearing.take(item);
   }
 
-  /** Takes a message of which only the newest counts, unless a later one of its type has overtaken it. */
+  /** Delivers a `newestOnly` message, unless a later message of its type has overtaken it. */
   hearNewest(item) {
     const { type, newest } = item;
     const isBroadcast = item.isBroadcast === true;
@@ -184,13 +184,13 @@ export class Peer {
     this.tell("message", { type, payload: payloadOf(item), isBroadcast });
   }
 
-  /** What the peer has said in other rooms is over. */
+  /** Discards the ordering state of the peer's broadcasts in other rooms. */
   listenIn(room) {
     if (this.hearing.room !== room)
       this.hearing = new Hearing(this);
   }
 
-  /** Messages may be lost. A new address needs a proof first. */
+  /** Retransmits, because messages may have been lost. At a new address, this client first proves its identity. */
   async reconnect(hasMoved) {
     if (this.theirKey && (hasMoved || this.#knowsMeAs !== this.#client.address)) {
       this.#isProving = true;
@@ -232,7 +232,7 @@ export class Peer {
     this.#upgrade(now);
   }
 
-  /** Repeats all that the peer has not acknowledged, and says goodbye. */
+  /** Retransmits all unacknowledged items, and says goodbye. */
   *leave(bye) {
     if (this.isHere || !bye.mayReturn)
       this.link.push(JSON.stringify({ bye }));
@@ -270,7 +270,7 @@ export class Peer {
       this.changePath();
   }
 
-  /** What is on its way may be lost, or overtaken on the new path. */
+  /** Retransmits, because items in flight may be lost, or overtaken on the new path. */
   changePath() {
     this.link.repeat();
     this.#client.wake(this);
@@ -292,7 +292,7 @@ export class Peer {
     else if (profile && !this.isMember)
       this.member.hear(profile, item.room);
 
-    // Links go round the relay's checks.
+    // Links bypass the relay's authorization, so they must not carry unauthorized broadcasts.
     if (isChecked && (start || want || item.broadcast || item.isBroadcast && kept.list.find(this.id)?.isMute !== false))
       return;
 
@@ -335,7 +335,7 @@ export class Peer {
     }
   }
 
-  /** After an absence this happens unasked, so that old broadcasts do not follow the newer picture that a page sends on `joined`. */
+  /** After an absence this runs without a request, so that old broadcasts precede any newer snapshot that a page sends on `joined`. */
   #repeatBroadcasts(first) { this.#client.speech.repeat(first).forEach(text => this.push(text)); }
 
   #answer(item) {
@@ -363,7 +363,7 @@ export class Peer {
   }
 }
 
-/** Pages without HTTPS have no hashes. */
+/** Pages without HTTPS have no `crypto.subtle`, and send the proof unhashed. */
 async function proofOf(...texts) {
   const text = texts.join();
   const digest = await crypto.subtle?.digest("SHA-256", new TextEncoder().encode(text));

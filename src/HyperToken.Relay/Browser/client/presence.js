@@ -3,15 +3,15 @@ import { PATIENCE, SMALL_GROUP, stampAfter, VERSION } from "./shared.js";
 
 const MAX_ME = 16 << 10;
 
-// A newcomer waits so many milliseconds for all members to answer, and so many for the first.
+// A new client's time-outs in milliseconds: for the responses of all members, and for the first response.
 const ANSWERS_LIMIT = 2000;
 const FIRST_ANSWER_LIMIT = 5000;
 
-/** Tells the members of the room who this client is, and finds out whether it is the oldest. Greetings carry its *profile*. */
+/** Publishes this client's profile to the room, and determines whether it is the oldest member, the host. Greetings carry the profile. */
 export class Presence {
   isHost = false;
 
-  /** Ends when the members have answered, and the client has the room's state. */
+  /** Resolves when the members have responded, and the client has the room's state. */
   arrived = Promise.resolve();
 
   #client;
@@ -39,7 +39,7 @@ export class Presence {
 
   get rank() { return this.#rank; }
 
-  /** The id of the host, if the relays keep the room for it. Other pages tell their ranks themselves. */
+  /** The host's id, if the host is on the relay's member list. Pages that are not on it announce their ranks themselves. */
   get hostAmongMembers() {
     const { id, rank } = this.#client.kept.list.oldest ?? {};
     return this.#isOldest(rank, id) ? id : null;
@@ -47,7 +47,7 @@ export class Presence {
 
   get profile() { return { me: this.#me, rank: this.#rank, isHost: this.isHost, digest: this.#client.state.digest }; }
 
-  /** Whether this client has something for every member, so that it greets them even in a large room. */
+  /** Whether this client has a profile or state to share. It then greets every member, even in a large room. */
   get hasNews() { return this.#client.room && (this.#me !== null || !this.#client.state.isEmpty); }
 
   /** Makes the client the youngest at its next arrival. The others have seen it leave, and may have a new host. */
@@ -57,7 +57,7 @@ export class Presence {
     this.updateSoon();
   }
 
-  /** Gives way at once, because a member says that it has seen this client leave. */
+  /** Takes the youngest rank at once, because a member reports that it has seen this client leave. */
   becomeYoungest() {
     if (this.#rank === null || this.#rank > Date.now() - PATIENCE)
       return;
@@ -68,8 +68,8 @@ export class Presence {
   }
 
   /**
-   * Asks the members for their profiles: all of a small room, and two of a large one. In a small room it also waits for those that the
-   * relay has named, so that all know this client when it is ready.
+   * Requests profiles from all members of a small room, or from two members of a large room. In a small room it also waits for the members
+   * on the relay's list, so that all of them know this client when it is ready.
    */
   arrive() {
     if (this.#rank !== null)
@@ -87,7 +87,7 @@ export class Presence {
     this.update();
   }
 
-  /** A member that leaves may have told its last changes of the state to some only. */
+  /** Republishes the digest, because a departed member's last writes may have reached only some members. */
   parted() {
     if (!this.#client.state.isEmpty)
       queueMicrotask(() => this.#publish());
@@ -124,7 +124,7 @@ export class Presence {
     if (this.#count !== peers.count)
       this.#client.emit("memberCount", { count: this.#count = peers.count });
 
-    // The hook for React copies `peers`, and no public event says that another of them is the host.
+    // The React hook copies `peers`, and no public event reports that a different peer has become the host.
     const hosts = [this.hostAmongMembers, ...this.#members.filter(peer => peer.member.isHost).map(peer => peer.id)].join();
     if (this.#hosts !== hosts)
       this.#client.emit("hypertoken:host", this.#hosts = hosts);
@@ -135,7 +135,7 @@ export class Presence {
     this.#arrival = null;
   }
 
-  /** Those who tell each other who they are, because no relay does. */
+  /** The peers that exchange profiles directly, because no relay keeps the room for them. */
   get #members() { return this.#client.peers.audience.filter(peer => peer.isCurrent && !peer.isMember); }
 
   #isOldest(rank, id) { return !this.#members.some(peer => peer.member.isOlderThan(rank, peer.id < id)); }
@@ -159,13 +159,13 @@ export class Presence {
   }
 }
 
-/** What a peer has said about itself. It keeps the peer's events back until the page has been told `joined`. */
+/** A peer's profile. It holds back the peer's events until the page has received `joined`. */
 export class Member {
   me = null;
   rank = null;
   isHost = false;
 
-  /** That of the peer's state, until this client has compared or fetched it. */
+  /** The digest of the peer's state. It is reset once this client has compared or fetched that state. */
   digest = 0;
   heardAt = -Infinity;
   wasBefore = false;
@@ -185,7 +185,7 @@ export class Member {
   /** Without a rank to compare, the relay's list says who was there first. */
   isOlderThan(rank, winsTie) { return this.rank === null ? this.wasBefore : this.rank < rank || this.rank === rank && winsTie; }
 
-  /** Takes a profile. It may come before this client is in that room. */
+  /** Applies a profile, which may arrive before this client has entered the room. */
   hear({ me = null, rank, isHost, digest }, room) {
     const text = JSON.stringify(me);
     const hasChanged = text.length <= MAX_ME && text !== JSON.stringify(this.me);
@@ -232,7 +232,7 @@ export class Member {
       this.emit("left", { id: this.#peer.id });
   }
 
-  /** The peer has seen this client leave and join. Pages introduce themselves on `joined`, so this one gets the same events. */
+  /** The peer has seen this client leave and rejoin. Pages introduce themselves on `joined`, so raise the same events here. */
   rejoin() {
     if (!this.isAnnounced || !this.#isTold)
       return;
@@ -253,7 +253,7 @@ export class Member {
       this.#announce();
   }
 
-  /** Whether the page hears from here that the peer comes and goes. Otherwise the MemberList tells it, or it wants no list. */
+  /** Whether this object raises `joined` and `left`. Otherwise the MemberList raises them, or the page wants no list. */
   get #isTold() {
     const { list } = this.#client.kept;
     return list.isWanted && !list.find(this.#peer.id);

@@ -1,6 +1,6 @@
 import { writeMessage } from "./payloads.js";
 
-/** The items for one peer that it has to answer: the page's requests, and those of the client itself. */
+/** The pending requests to one peer, from the page or from the client itself. */
 export class Questions {
   #peer;
   #open = new Map();
@@ -8,7 +8,7 @@ export class Questions {
 
   constructor(peer) { this.#peer = peer; }
 
-  /** Returns the item that answers. Without a time limit, it fails only when the peer leaves. */
+  /** Resolves with the response. Without a time-out, it waits until the peer leaves. */
   ask(item, timeout) {
     const ask = ++this.#last;
     let timer;
@@ -23,7 +23,7 @@ export class Questions {
     });
   }
 
-  /** Answers with a value, or with what a promise brings. If that fails, so does the question. */
+  /** Responds with a value or the result of a promise. If the promise rejects, the request fails. */
   async answer(number, value) {
     let text;
     try {

@@ -1,10 +1,10 @@
 import { Dialer } from "./dialer.js";
 import { ECHO, MAX_FLYING, PATIENCE, toPeer } from "./shared.js";
 
-/** How many milliseconds a relay has for its echo after the network has changed, or the page has been hidden. */
+/** The echo time-out in milliseconds after the network or the page's visibility has changed. */
 const QUICK_ECHO_LIMIT = 2000;
 
-/** The WebSocket to a relay. It keeps to the relay's limit for messages, and is replaced when it dies. */
+/** The WebSocket to a relay. It observes the relay's rate limit, and reconnects after a failure. */
 export class RelayConnection {
   #client;
   #dialer;
@@ -18,7 +18,7 @@ export class RelayConnection {
   #flushTimer = null;
   #echoTimer = null;
 
-  /** Null unless the client has said goodbye. */
+  /** The messages to send before closing. Null unless the client has said goodbye. */
   #lastWords = null;
 
   constructor(addresses, options, client) {
@@ -57,7 +57,7 @@ export class RelayConnection {
     this.#socket.onmessage = this.#socket.onclose = null;
     this.#heard();
 
-    // A page that ends has no time to wait.
+    // A page that is unloading cannot wait for the rate limit.
     this.#freeAt = -Infinity;
     this.flush();
   }
@@ -79,7 +79,7 @@ export class RelayConnection {
       this.#askForEcho(PATIENCE);
   }
 
-  /** Does not wait for a silence or a pause, because something has happened that ends connections or lets them work again. */
+  /** Probes or dials at once, after an event that may have broken or restored connectivity. */
   checkNow() {
     if (this.#lastWords)
       return;
@@ -132,7 +132,7 @@ export class RelayConnection {
     this.#heardAt = Date.now();
   }
 
-  /** A relay that closes loses all its clients at once, so those pause. One that has been silent has cost enough time. */
+  /** A closing relay loses all its clients at once, so they back off with jitter. After a time-out, redial at once. */
   #lost(reason, wasSilent) {
     this.#drop(4000);
     if (wasSilent)
@@ -146,7 +146,7 @@ export class RelayConnection {
     this.#client.emit("away");
   }
 
-  /** The code 1000 is a goodbye. After others, the client may come back. */
+  /** The code 1000 ends the session. After any other code, the client may resume. */
   #drop(code) {
     const socket = this.#socket;
     clearTimeout(this.#flushTimer);

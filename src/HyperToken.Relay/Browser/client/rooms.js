@@ -3,7 +3,7 @@ import { ECHO, ignore, MAX_EARLY, PATIENCE, toPeer } from "./shared.js";
 
 const MAX_CODE = 64;
 
-/** Asks the relay for rooms, one request at a time, and follows its news of who is there. */
+/** Sends room requests to the relay, one at a time, and handles its join and leave notices. */
 export class Rooms {
   #client;
   #wanted;
@@ -14,11 +14,11 @@ export class Rooms {
   #early = 0;
   #request = null;
 
-  /** While a request is open: the versions of the members that the relay has named, by address. */
+  /** While a request is pending: the versions of the members that the relay has listed, by address. */
   #members = null;
   #ownAddresses = new Set();
 
-  /** Whether a new connection has yet to enter the room. Until then it gets the broadcasts of those who are in none. */
+  /** Whether a new connection has yet to enter the room. Until then it receives the lobby's broadcasts. */
   isOutside = false;
 
   constructor(client, { room = null, exactRoom = null }) {
@@ -48,7 +48,7 @@ export class Rooms {
     return this.#change;
   }
 
-  /** Asks a new connection for the room that the client was in, or wants. */
+  /** On a new connection, requests the client's previous or initial room. */
   opened(lostAt) {
     const { address, outbox } = this.#client;
     const room = this.next;
@@ -64,7 +64,7 @@ export class Rooms {
     outbox.addFirst({ type: room && "room:join", room, name: this.#exactName, create: true, resolve, reject });
   }
 
-  // A relay names the members before it says that the client is in the room, but after the client's echo.
+  // The relay lists the members before its response. The echo marks where that list begins.
 
   ask(request) {
     request.askedAt = Date.now();
@@ -101,7 +101,7 @@ export class Rooms {
     }
   }
 
-  /** After a lost connection, the client itself asks again for the room that it was in. */
+  /** Times out the page's own requests only. The automatic request after a new connection keeps waiting. */
   tick(now) {
     if (this.#request?.isWish && now - this.#request.askedAt > PATIENCE)
       this.#answered({ type: "room:error" });
@@ -160,7 +160,7 @@ export class Rooms {
   #enter(room, members, answer) {
     const client = this.#client;
     if (room !== client.room) {
-      // What the page has written before its first room is for that room.
+      // Keep state that the page wrote before entering its first room: it is meant for that room.
       if (!this.#wanted)
         client.state.clear();
 
@@ -178,7 +178,7 @@ export class Rooms {
     client.presence.arrive();
   }
 
-  /** What was meant for the room must not reach others. */
+  /** Drops the queued messages, because they were meant for the room and must not reach the lobby. */
   #lost(error) {
     this.#client.outbox.clear(error);
     this.#enter(null, new Map(), {});
@@ -195,7 +195,7 @@ function toCode(room, isExact) {
   if (!isExact)
     return room.replace(/^(\w{4}) ?(\w{4})$/, "$1-$2");
 
-  // Relays make capitals of a code, so they get the FNV-1a hash of the name. Pages without HTTPS have no SHA-256.
+  // Relays convert codes to upper case, so send the FNV-1a hash of the name. Pages without HTTPS have no SHA-256.
   let hash = BigInt("0x6c62272e07bb014262b821756295c58d");
   for (const byte of new TextEncoder().encode(room.normalize()))
     hash = BigInt.asUintN(128, (hash ^ BigInt(byte)) * ((1n << 88n) + 315n));

@@ -1,9 +1,9 @@
 // Limits and small functions that several parts use.
 
-/** The version of the protocol between pages. A client that has a `me` names the next number, so that others wait for it. */
+/** The version of the protocol between pages. A client with a `me` declares VERSION + 1, so that peers wait for its profile. */
 export const VERSION = 2;
 
-/** In larger groups, a link begins with the first message. */
+/** In larger groups, links are opened on demand. */
 export const SMALL_GROUP = 16;
 export const MAX_EARLY = 10_000;
 
@@ -39,12 +39,12 @@ export function fromBase64(base64) {
 
 export const randomText = () => toBase64(crypto.getRandomValues(new Uint8Array(18)));
 
-/** Returns a number above another one, and near the time. Its random fraction keeps those of two clients apart. */
+/** Returns a stamp above the given one, and near the current time. A random fraction breaks ties between clients. */
 export const stampAfter = stamp => Math.max(Date.now(), Math.floor(stamp) + 1) + Math.random();
 
 export const ignore = () => { };
 
-/** Not every caller looks at a promise, and its failure must not count as unhandled. */
+/** Prevents an unhandled rejection, because callers may ignore the promise. */
 export function quiet(promise) {
   promise.catch(ignore);
   return promise;

@@ -5,9 +5,9 @@ const MAX_STATE = 256 << 10;
 const MAX_DELETED = 1000;
 
 /**
- * The object that the members of a room share. Every member has a copy, and for each key the write with the highest stamp wins.
- * A writer tells its relay, and itself tells those for whom no relay keeps the room. Their profiles carry a digest, and a client fetches
- * the copy of one whose digest differs from its own.
+ * A room's shared state, a last-writer-wins map of which every member has a replica. A writer sends each change to its relay, and directly
+ * to the peers for which no relay keeps the room. The profiles of those peers carry a digest. If a peer's digest differs from the local
+ * one, the client fetches that peer's replica.
  */
 export class SharedState {
   #client;
@@ -32,7 +32,7 @@ export class SharedState {
 
   get digest() { return [...this.#entries.values()].reduce((sum, [stamp]) => sum + Math.round(stamp % 2 ** 20 * 4096) + 1, 0); }
 
-  /** Whether the first copy since the client came into this room is on its way. */
+  /** Whether the first snapshot of this room is being fetched. */
   get isAwaited() { return this.#fetching !== null && !this.#hasFetched; }
 
   get all() { return [...this.#entries].map(([key, entry]) => [key, ...entry]); }
@@ -51,7 +51,7 @@ export class SharedState {
     queueMicrotask(() => keys.forEach(key => this.#client.emit("state", { key, value: this.#values[key], from: null })));
   }
 
-  /** Takes the writes of a peer. It may know before this client that both are in a room, and is then asked again. */
+  /** Merges a peer's writes. If they arrive before this client sees the peer in its room, the peer's state is fetched later. */
   merge(peer, writes, room) {
     if (room !== this.#client.room || !peer.isHere) {
       peer.member.digest = -1;
@@ -70,7 +70,7 @@ export class SharedState {
     }
   }
 
-  /** Server code has no links, so pages pass its writes on to those who get none from a relay. */
+  /** Server code has no links, so pages forward its writes to the peers that get no writes from a relay. */
   takeFromRelay(entries, from = null, user, isServer = false) {
     for (const [key, stamp, text] of entries) {
       if (isNewer(stamp, text, this.#entries.get(key)))
@@ -81,7 +81,7 @@ export class SharedState {
       this.#tell(entries, peer => !peer.isMember);
   }
 
-  /** Takes the relay's copy, and tells the relay what that lacks. A client that may not write gives way instead. */
+  /** Merges the relay's snapshot, and sends the entries that it lacks. A read-only client rolls those entries back instead. */
   compare(entries) {
     const { kept } = this.#client;
     const theirs = new Map(entries.map(([key, ...entry]) => [key, entry]));
@@ -108,7 +108,7 @@ export class SharedState {
     }
   }
 
-  /** Asks one member at a time, because after its answer the others' digests will usually fit. */
+  /** Fetches from one member at a time, because the other digests usually match after the first response. */
   fetch() {
     const { peers, presence, room } = this.#client;
     const members = this.#fetching || this.#client.isChecked ? [] : peers.audience.filter(({ member }) => member.digest);

@@ -1,10 +1,10 @@
 /** In characters. The relay limits the news behind a missing payload, but not other messages. */
 const MAX_HELD = 16 << 20;
 
-/** The client ignores this message, but knows by it that the relay is alive. */
+/** A keep-alive. The client ignores its content, but takes it as proof that the relay is alive. */
 const SIGN_OF_LIFE = "{}";
 
-/** Keeps the relay's messages in order: those behind a payload wait until it has come, from the parent or from the relay. */
+/** Keeps the relay's messages in order. Messages behind a missing payload wait until the parent or the relay delivers it. */
 export class Inbox {
   #entries = [];
   #missing = new Map();
@@ -28,7 +28,7 @@ export class Inbox {
       this.#toClient(SIGN_OF_LIFE);
   }
 
-  /** Holds the place of a payload, which will also go to the children at these links. */
+  /** Reserves a position for a payload, which will also be forwarded on these links. */
   reserve(number, links) {
     const entry = { text: null, links };
     this.#lastPayload = number;
@@ -36,7 +36,7 @@ export class Inbox {
     this.#entries.push(entry);
   }
 
-  /** Takes a payload from the relay: a new one, or the repair of one that has its place. */
+  /** Adds a payload from the relay: either a new payload, or the repair for a reserved position. */
   addCopy(number, links, text) {
     if (number > this.#lastPayload)
       this.reserve(number, links);
@@ -44,7 +44,7 @@ export class Inbox {
     this.fill(number, text);
   }
 
-  /** Puts a payload in its place, unless it has come the other way. */
+  /** Puts a payload in its reserved position. Duplicates are ignored. */
   fill(number, text) {
     const entry = this.#missing.get(number);
     if (!entry)
@@ -57,8 +57,8 @@ export class Inbox {
   }
 
   /**
-   * The next relay repeats the news after the last that the client has seen, so none may skip the gap. No relay repeats other messages
-   * of clients, so those are handed over.
+   * Drops the waiting news: the next relay replays from the last news that the client saw, so delivering any would hide the gap. No relay
+   * replays the other messages of clients, so they are delivered now.
    */
   end() {
     this.#missing.clear();

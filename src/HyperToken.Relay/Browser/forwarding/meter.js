@@ -1,4 +1,4 @@
-/** Less traffic says nothing about capacity. */
+/** In bytes. A smaller sample says nothing about the link's capacity. */
 const MIN_SAMPLE = 256 << 10;
 
 /** In milliseconds. */
@@ -50,7 +50,7 @@ export class Meter {
       this.#measureRate(channel.bytesSent, (pair?.currentRoundTripTime ?? 0) * 1000);
   }
 
-  /** Checks get lost while a path is being found, so those do not count. Nor does the last, which may be on its way. */
+  /** Ignores checks from before the path was chosen, when losses are normal, and the last check, which may be in flight. */
   #measureLoss(pair) {
     if (this.#firstPair?.id !== pair.id)
       this.#firstPair = pair;
@@ -60,7 +60,7 @@ export class Meter {
     this.loss = asked - answered > 1 ? (asked - answered - 1) / asked : 0;
   }
 
-  /** Each busy period includes a round trip, however fast the line is. A queue inflates that, so at most half is taken off. */
+  /** Subtracts one round trip for each busy period. Queueing inflates round trips, so at most half of the time is subtracted. */
   #measureRate(bytesSent, roundTrip) {
     const time = Math.max(this.#busyTime - this.#busyPeriods * roundTrip, this.#busyTime / 2, 1);
     this.rate = (bytesSent - this.#bytes) * 1000 / time;

@@ -1,11 +1,11 @@
 import { Meter } from "./meter.js";
 
-/** Twice what a relay lets a parent owe a child. */
+/** Twice the bytes that a relay allows in flight on one link. */
 export const MAX_BUFFERED = 8 << 20;
 
 const MAX_CAUSE = 200;
 
-/** One end of a WebRTC connection between a parent and a child. Whatever goes wrong ends this link only. */
+/** One end of a WebRTC connection between a parent and a child. An error closes this link only. */
 export class PageLink {
   meter = new Meter();
   isClosed = false;
@@ -42,7 +42,7 @@ export class PageLink {
       if (candidate)
         return this.#connection.addIceCandidate(candidate);
 
-      // Each further description or medium would make this page gather and report more candidates.
+      // Each further description or media section would make this page gather and report more candidates.
       if (this.#isDescribed || description.sdp.match(/^m=\w*/gm).join() !== "m=application")
         throw new Error("The other end wants more than a data channel.");
 
@@ -69,7 +69,7 @@ export class PageLink {
       if (!this.isClosed)
         await action();
     } catch (error) {
-      // The error may quote the other end, and half a character would make the whole report unreadable.
+      // The error may quote the other end, and a lone surrogate would make the whole report unreadable.
       this.fail("closed", String(error).slice(0, MAX_CAUSE).replace(/[^ -~]/g, "?"));
     }
   }

@@ -1,4 +1,4 @@
-/** In milliseconds. The relay has taken ten reports a second out of the rate limit that it told the client. */
+/** In milliseconds. The relay reserves part of the client's rate limit for ten reports a second. */
 const REPORT_PAUSE = 100;
 
 /** Gathers confirmations, events and measurements into reports for the relay. */
@@ -38,7 +38,7 @@ export class Reporter {
 
   end() { clearTimeout(this.#timer); }
 
-  /** Timers of hidden pages are late, so a report that is due does not wait for one. */
+  /** Browsers throttle the timers of hidden pages, so a report that is due is sent without a timer. */
   #sendSoon() {
     clearTimeout(this.#timer);
     const pause = this.#sentAt + REPORT_PAUSE - performance.now();

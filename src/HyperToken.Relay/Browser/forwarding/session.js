@@ -5,7 +5,7 @@ import { Uplink } from "./uplink.js";
 
 const NOTICE = '{"type":"relay:forwarding",';
 
-/** Carries out what a relay says about forwarding, for the length of one connection. */
+/** Follows the relay's forwarding notices for the lifetime of one connection. */
 export class Session {
   #links = new Map();
   #uplink = null;
@@ -35,7 +35,7 @@ export class Session {
     else
       this.#inbox.add(text);
 
-    // The relay answers this with all that is missing.
+    // The relay responds to the failure by sending all missing payloads.
     if (this.#inbox.isFull)
       this.#uplink?.fail("closed", "Too much waits behind a payload.");
   }

@@ -2,7 +2,7 @@ import { MAX_BUFFERED, PageLink } from "./page-link.js";
 
 const MAX_CHUNKS = 4096;
 
-/** The child's end of a link. It trusts nothing of the parent: the relay says how long each payload is, and which hash it has. */
+/** The child's end of a link. The parent is untrusted, so the relay supplies the length and hash of each payload. */
 export class Uplink extends PageLink {
   #reporter;
   #inbox;
@@ -38,7 +38,7 @@ export class Uplink extends PageLink {
     this.#buffered = 0;
   }
 
-  /** One payload at a time, because a confirmation stands for all before it. */
+  /** Verifies one payload at a time, because confirmations are cumulative. */
   async #verify() {
     while (!this.#isVerifying && this.#buffered >= this.#expected[0]?.length) {
       const { number, length, hash } = this.#expected.shift();

@@ -2,8 +2,8 @@ import type { AnyMessages, Events, HyperToken, Options, Peer } from "../hypertok
 
 export interface RoomOptions<Messages = AnyMessages, Me = any, State = Record<string, any>> extends Options<Me> {
     /**
-     * Listeners by the names of the client's events. They hear everything from the start, also before `ready`, whereas one that an
-     * effect adds to the client misses the first messages. Those of the newest render are called.
+     * Listeners, by event name. They receive all events, even before `ready`, whereas a listener that an effect adds to the client misses
+     * the first messages. The listeners of the latest render are called.
      */
     on?: { [Name in keyof Events]?: (detail: Events<Messages, Me>[Name], client: HyperToken<Messages, Me, State>) => void };
 }
@@ -17,7 +17,7 @@ export interface Room<Messages = AnyMessages, Me = any, State = Record<string, a
     readonly peers: ReadonlyMap<string, Readonly<Omit<Peer<Me>, "roundTrip">>>;
     readonly isHost: boolean;
 
-    /** How many are in the room, with this page. Undefined while there is no client. */
+    /** The number of clients in the room, including this page. Undefined while there is no client. */
     readonly memberCount: number | undefined;
 
     /** A frozen copy of the room's state. Write to `client.state`. */
@@ -33,7 +33,7 @@ export interface Room<Messages = AnyMessages, Me = any, State = Record<string, a
 /**
  * Keeps a component in a room for as long as it is mounted. Each call has a connection of its own, so share the result by a context.
  * @param address The address of a relay. The default is the server of the page; with null, the hook does not connect.
- * @param options Those of the client, compared by value. A changed `me` is assigned, and of a function the newest is called. Any other
+ * @param options The client's options, compared by value. A changed `me` is assigned, and functions come from the latest render. Any other
  * change makes a new client.
  */
 export function useRoom<Messages = AnyMessages, Me = any, State = Record<string, any>>(

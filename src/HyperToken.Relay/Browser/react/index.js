@@ -8,14 +8,14 @@ export function useRoom(address, options = {}) {
   const { me, on, ...settings } = options;
   const hasAddress = address !== null;
 
-  // Each client has a store of its own, so the render that names another room already shows nothing of the old one.
+  // Each client has its own store, so the first render with a new room shows nothing of the old room.
   const store = useMemo(() => new RoomStore(hasAddress), [address, describe(settings), settings.WebSocket]);
   useEffect(() => store.configure({ me, on, settings }));
   useEffect(() => hasAddress ? store.connect(address) : undefined, [store]);
   return useSyncExternalStore(store.subscribe, store.view, store.view);
 }
 
-/** Returns the same text for settings that a render has merely made anew. */
+/** Serializes settings, so that a new object with equal values causes no reconnection. */
 function describe(settings) {
   const given = Object.keys(settings).filter(name => settings[name] !== undefined).sort();
   return JSON.stringify(given.map(name => [name, typeof settings[name] === "function" ? { isFunction: true } : settings[name]]));

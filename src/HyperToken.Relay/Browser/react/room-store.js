@@ -1,11 +1,11 @@
 import { HyperToken } from "../hypertoken.js";
 
-/** Events within so many milliseconds cause one render, and one reading of `client.peers`, which builds a Map. */
+/** Events within this many milliseconds cause one render, and one read of `client.peers`, which builds a Map. */
 const PAUSE = 16;
 
 const EMPTY = { client: null, peers: new Map(), isHost: false, memberCount: undefined, state: Object.freeze({}), error: null };
 
-/** Owns the client of one `useRoom`, and turns its events into views: objects that never change, as React needs them. */
+/** Owns the client of one `useRoom`, and turns its events into the immutable snapshots that React needs. */
 export class RoomStore {
   #view;
   #subscribers = new Set();
@@ -29,7 +29,7 @@ export class RoomStore {
     return () => { this.#subscribers.delete(notify); };
   };
 
-  /** Takes the options of the newest render. */
+  /** Applies the options of the latest render. */
   configure(options) {
     const meText = JSON.stringify(options.me ?? null);
     const hasNewMe = meText !== this.#meText;
@@ -62,7 +62,7 @@ export class RoomStore {
     return () => this.#end("connecting", null);
   }
 
-  /** A function such as `token` is called again at each reconnection, and must be that of the newest render then. */
+  /** Wraps functions such as `token`, so that each reconnection calls the version from the latest render. */
   #optionsOfClient() {
     const { me, settings } = this.#options;
     const options = { ...settings, me };
@@ -91,8 +91,8 @@ export class RoomStore {
     ["joined", "left", "changed", "path", "host", "hypertoken:host"].forEach(type => on(type, () => this.#arePeersStale = true));
     on("memberCount");
     on("error", error => {
-      // A relay that refuses the room after a reconnection leaves the client in none, where its broadcasts would reach strangers.
-      // The page's listener hears the error first.
+      // If the relay refuses the room after a reconnection, the client is in the lobby, where its broadcasts would reach strangers. So
+      // close it, after the page's listener has received the error.
       this.#error = error;
       if (this.#wasInRoom && !client.room)
         queueMicrotask(() => client === this.#client && this.#end("closed", error));
@@ -105,7 +105,7 @@ export class RoomStore {
     on("state", ({ from }) => {
       this.#isStateStale = true;
 
-      // An input field whose value comes late loses its cursor.
+      // Render local writes at once, because a controlled input loses its cursor position if its value arrives late.
       if (from === client.id)
         this.#publish();
     });
@@ -152,7 +152,7 @@ export class RoomStore {
 
 const haveSameFields = (one, other) => Object.keys(one).every(name => one[name] === other[name]);
 
-/** Reuses each peer that is as before, and the Map if all are, so that `memo` works. No event tells of `roundTrip`, so it is left out. */
+/** Reuses unchanged peers, and the Map if none has changed, so that `memo` works. Omits `roundTrip`, which has no change event. */
 function keepUnchanged(before, now) {
   const peers = new Map();
   let isSame = before.size === now.size;
