@@ -17,7 +17,7 @@ internal sealed partial class BrowserFile
     private readonly string _contentType;
     private readonly byte[] _content;
 
-    // By the names of the encodings, the shortest first. Browsers take Brotli with HTTPS only.
+    // Ordered by size, smallest first. Browsers accept Brotli only over HTTPS.
     private readonly (string Encoding, byte[] Content)[] _compressed;
     private readonly EntityTagHeaderValue _tag;
 
@@ -33,7 +33,7 @@ internal sealed partial class BrowserFile
             ("gzip", Compress(content, static target => new GZipStream(target, CompressionLevel.SmallestSize))),
         ];
 
-        // Weak, because it stands for the compressed files, too.
+        // The ETag is weak, because it also covers the compressed variants.
         _tag = new EntityTagHeaderValue($"\"{Convert.ToHexStringLower(SHA256.HashData(content).AsSpan(0, 8))}\"", isWeak: true);
     }
 
@@ -51,11 +51,11 @@ internal sealed partial class BrowserFile
         new("/demo-qr.js", Script, Read("demo-qr.js")),
     ];
 
-    /// <summary>Where the file is, below the address of the relay.</summary>
+    /// <summary>The file's path, relative to the relay's address.</summary>
     public string Path { get; }
 
     /// <summary>Returns the file that a request asks for; null if it asks for something else.</summary>
-    /// <param name="request">The request. Those that open a WebSocket ask for no file, wherever they go.</param>
+    /// <param name="request">The request. A WebSocket request never matches a file, whatever its path.</param>
     /// <param name="path">The path of the request, below that of the relay.</param>
     public static BrowserFile? Find(HttpRequest request, PathString path) =>
         (HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method)) && !request.HttpContext.WebSockets.IsWebSocketRequest
@@ -103,7 +103,7 @@ internal sealed partial class BrowserFile
         return reader.ReadToEnd().ReplaceLineEndings("\n");
     }
 
-    /// <summary>Finds lines of comments, empty lines and indentation. They are a quarter of what browsers would load.</summary>
+    /// <summary>Matches comment lines, empty lines and indentation, which make up a quarter of the file.</summary>
     [GeneratedRegex(@"^ *(//.*|/\*\*[^\0]*?\*/)?\n|^ +", RegexOptions.Multiline)]
     private static partial Regex ForReaders();
 

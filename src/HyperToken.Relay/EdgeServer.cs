@@ -13,7 +13,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace HyperToken.Relay;
 
-/// <summary>Serves HTTP, WebSockets and the TLS of peers on one port, and lets one method answer every request.</summary>
+/// <summary>Serves HTTP, WebSockets and peers' TLS connections on one port. A single delegate handles all requests.</summary>
 internal sealed class EdgeServer : IAsyncDisposable
 {
     private static readonly TimeSpan HeadersTimeout = TimeSpan.FromSeconds(5);
@@ -25,12 +25,12 @@ internal sealed class EdgeServer : IAsyncDisposable
 
     private EdgeServer(WebApplication server, IPEndPoint endpoint) => (_server, Endpoint) = (server, endpoint);
 
-    /// <summary>The address and port on which it listens, also if the system has chosen the port.</summary>
+    /// <summary>The address and port on which the server listens, including a port that the system has chosen.</summary>
     public IPEndPoint Endpoint { get; }
 
     /// <summary>Opens the port.</summary>
     /// <param name="endpoint">Where to listen. With port 0 the system chooses a free port.</param>
-    /// <param name="answer">Answers every request.</param>
+    /// <param name="answer">Handles every request.</param>
     /// <param name="peers">Accepts the connections of peers that begin with their own TLS.</param>
     /// <param name="turnedAway">Called for every connection that is closed because of the <see cref="FileLimit"/>.</param>
     /// <param name="certificate">The certificate for HTTPS; null for HTTP.</param>

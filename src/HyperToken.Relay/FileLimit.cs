@@ -8,18 +8,21 @@ namespace HyperToken.Relay;
 /// Keeps connections from using up the file descriptors of this process. The runtime needs some to start a thread or load an assembly, and ends the
 /// process if it gets none.
 /// </summary>
-/// <remarks>A new socket gets the lowest free descriptor. So its number shows how many are in use at least, and nothing has to be counted.</remarks>
+/// <remarks>
+/// A new socket gets the lowest free descriptor. Its number is therefore a lower bound for the descriptors in use, and nothing has to be
+/// counted.
+/// </remarks>
 internal static class FileLimit
 {
     private const ulong MaxReserve = 256;
 
-    /// <summary>Whether a connection has a descriptor of the reserve. Clients must not keep it; peers and health checks may.</summary>
+    /// <summary>Whether a connection's descriptor is in the reserve. Clients are then refused; peers and health checks are not.</summary>
     public static bool IsNear(IFeatureCollection connection) => OpenFiles.Limit() is { } limit && DescriptorOf(connection) >= limit - ReserveOf(limit);
 
-    /// <summary>Whether a connection has a descriptor of the upper half of the reserve, which is for the process itself.</summary>
+    /// <summary>Whether a connection's descriptor is in the upper half of the reserve, which is for the process itself.</summary>
     public static bool IsReached(IFeatureCollection connection) => OpenFiles.Limit() is { } limit && DescriptorOf(connection) >= limit - (ReserveOf(limit) / 2);
 
-    /// <summary>Tells the operator, once the peer has started, that connections are refused.</summary>
+    /// <summary>Logs a warning that connections are refused, if the peer has started.</summary>
     public static void Warn(HyperTokenPeer? peer) =>
         peer?.Extension.Limits.Warn($"the limit of {OpenFiles.Limit()} open files (ulimit -n, LimitNOFILE)", "further connections are refused");
 

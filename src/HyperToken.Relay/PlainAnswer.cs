@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace HyperToken.Relay;
 
-/// <summary>Writes answers of one line, for people and programs that do not speak WebSocket.</summary>
+/// <summary>Writes one-line plain-text HTTP responses.</summary>
 internal static class PlainAnswer
 {
     public static Task WriteAsync(HttpContext context, int status, string text)

@@ -27,8 +27,8 @@ public static class RelayMiddleware
         Use(application, path, config => settings ?? ClientSettings.Create(config));
 
     /// <summary>
-    /// Does the same at a path, and asks the application what each client may do. Call it after <c>UseAuthentication</c>, which finds
-    /// the user. The settings are those of the actor system's configuration.
+    /// Accepts clients at a path and links from other peers, and authorizes each client with a callback. Call it after
+    /// <c>UseAuthentication</c>, which identifies the user. The settings come from the actor system's configuration.
     /// </summary>
     /// <param name="application">The application. Its services have the <see cref="ActorSystem"/>, as with Akka.Hosting.</param>
     /// <param name="path">Where clients connect, such as <c>/relay</c>.</param>
@@ -54,7 +54,10 @@ public static class RelayMiddleware
             : next(context));
     }
 
-    /// <summary>The relay and the listener of the peer that runs now. They start with the first request: the web application is built before the peer starts.</summary>
+    /// <summary>
+    /// The relay and listener of the current peer. They start with the first request, because the web application is built before the peer
+    /// starts.
+    /// </summary>
     private sealed class Edge(IServiceProvider services, string path, Func<Config, ClientSettings> settings)
     {
         private readonly Lock _lock = new();

@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace HyperToken.Relay;
 
-/// <summary>Answers <c>/health</c> (does it run?) and <c>/ready</c> (should it be sent clients and peers?) for a relay or a peer.</summary>
+/// <summary>Serves the liveness probe <c>/health</c> and the readiness probe <c>/ready</c> for a relay or a peer.</summary>
 internal sealed class StatusPages
 {
     private readonly string _name;
@@ -22,7 +22,7 @@ internal sealed class StatusPages
     /// <param name="context">The request.</param>
     /// <param name="peer">The peer; null until everything has started.</param>
     /// <param name="stopped">Cancelled when the relay or the peer has stopped.</param>
-    /// <param name="health">What <c>/health</c> tells while it runs.</param>
+    /// <param name="health">Creates the body of a successful <c>/health</c> response.</param>
     public Task AnswerAsync(HttpContext context, HyperTokenPeer? peer, CancellationToken stopped, Func<object> health)
     {
         if (peer is null)

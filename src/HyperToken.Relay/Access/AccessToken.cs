@@ -4,7 +4,9 @@ using Microsoft.AspNetCore.Http;
 
 namespace HyperToken.Relay.Access;
 
-/// <summary>A token that requests must bring. Hashes are compared in constant time, so that the time of an answer reveals nothing, not even the token's length.</summary>
+/// <summary>
+/// A token that requests must present. Hashes are compared in constant time, so timing reveals nothing, not even the token's length.
+/// </summary>
 internal sealed class AccessToken
 {
     private const string Scheme = "Bearer ";
@@ -14,14 +16,14 @@ internal sealed class AccessToken
 
     /// <summary>Returns null if no token is required.</summary>
     /// <param name="token">The token.</param>
-    /// <param name="others">Those that are accepted too, while the token changes.</param>
+    /// <param name="others">Further tokens that are accepted during a rotation.</param>
     public static AccessToken? Of(string? token, IReadOnlyList<string> others) => token is null ? null : new AccessToken([token, .. others]);
 
-    /// <summary>Returns the token in a request's address or headers, or null.</summary>
+    /// <summary>Returns the token in a request's query string or headers, or null.</summary>
     public static string? Find(HttpRequest request) => request.Query["token"] is [{ } token] ? token : InHeaderOf(request);
 
-    /// <summary>Whether a request has the token in its headers or, because browsers cannot set any for a WebSocket, in its address.</summary>
-    /// <remarks>People paste tokens in base64 into addresses, where a plus sign stands for a space.</remarks>
+    /// <summary>Whether a request has the token in its headers or query string. Browsers cannot set headers for a WebSocket.</summary>
+    /// <remarks>People paste base64 tokens into URLs unescaped, where a plus sign is decoded as a space.</remarks>
     public bool IsBroughtBy(HttpRequest request) =>
         IsInHeaderOf(request) || (request.Query["token"] is [{ } token] && (IsSame(token) || IsSame(token.Replace(' ', '+'))));
 

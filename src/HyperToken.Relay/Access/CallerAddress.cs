@@ -8,7 +8,7 @@ using Microsoft.Extensions.Options;
 
 namespace HyperToken.Relay.Access;
 
-/// <summary>Tells from which address a client or peer comes, also behind a proxy.</summary>
+/// <summary>Determines the IP address of a client or peer, even behind a proxy.</summary>
 internal sealed class CallerAddress
 {
     /// <summary>Customers get this part of an IPv6 address from their provider, and choose the rest themselves.</summary>
@@ -16,10 +16,10 @@ internal sealed class CallerAddress
 
     private readonly ForwardedHeadersMiddleware? _proxies;
 
-    /// <param name="trustedProxies">The proxies whose word counts.</param>
+    /// <param name="trustedProxies">The proxies whose <c>X-Forwarded-For</c> header is trusted.</param>
     public CallerAddress(IReadOnlyList<System.Net.IPNetwork> trustedProxies)
     {
-        // Without any, the framework would believe everybody.
+        // With an empty list, the framework would trust every caller.
         if (trustedProxies.Count == 0)
             return;
 
@@ -39,7 +39,9 @@ internal sealed class CallerAddress
         return Of(context.Connection.RemoteIpAddress ?? IPAddress.None);
     }
 
-    /// <summary>Returns the address for which limits count. Of an IPv6 address it is the part that a provider gives to one customer.</summary>
+    /// <summary>
+    /// Returns the address to which limits apply. For IPv6 this is the /64 prefix, which a provider assigns to one customer.
+    /// </summary>
     public static IPAddress Of(IPAddress address)
     {
         if (address.IsIPv4MappedToIPv6)

@@ -3,7 +3,7 @@ namespace HyperToken.Relay.Access;
 /// <summary>Reads the addresses of STUN and TURN servers as browsers accept them.</summary>
 internal static class IceServer
 {
-    /// <summary>Returns an address; null if browsers would refuse it, because then they would make no connection at all.</summary>
+    /// <summary>Returns null for an address that browsers reject. One such address would prevent all their WebRTC connections.</summary>
     public static string? Parse(string text)
     {
         var (scheme, rest) = text.Split(':', 2) is [var first, var second] ? (first, second) : ("", "");

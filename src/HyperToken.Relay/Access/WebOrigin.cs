@@ -2,19 +2,21 @@ using System.Globalization;
 
 namespace HyperToken.Relay.Access;
 
-/// <summary>Reads the origins of web pages as people copy them.</summary>
+/// <summary>Normalises web origins, which people often copy from the address bar.</summary>
 internal static class WebOrigin
 {
     /// <summary>Every page.</summary>
     private const string Any = "*";
 
-    /// <summary>What browsers send for pages that have no site, such as local files.</summary>
+    /// <summary>The origin of pages that have no site, such as local files.</summary>
     private const string Opaque = "null";
 
-    /// <summary>What some browsers inside of apps send for their own pages.</summary>
+    /// <summary>The origin that some embedded browsers send for an app's own pages.</summary>
     private const string Files = "file://";
 
-    /// <summary>Returns an origin as browsers send it: without path and default port, in small letters. Null if the text is none.</summary>
+    /// <summary>
+    /// Returns an origin as browsers send it: in lower case, without path and default port. Null if the text is not an origin.
+    /// </summary>
     public static string? Parse(string text)
     {
         if (text is Any or Opaque or Files)

@@ -9,8 +9,8 @@ using HyperToken.Overlay.Relaying;
 namespace HyperToken.Relay.Clients;
 
 /// <summary>
-/// Sends messages to one client. The relay's actor owns it: it adds messages while it routes, and writes them when it has routed everything that waited.
-/// While the client is slow, one write is pending and further messages wait here.
+/// Sends messages to one client. The relay's actor owns the connection: it queues messages while routing, and writes them once it has
+/// worked through its mailbox. For a slow client, one write is pending and further messages stay queued.
 /// </summary>
 internal sealed class ClientConnection : IClientPort, IClientTraits
 {
@@ -35,7 +35,7 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
     private Instant _writingSince;
     private Instant _closeBy;
 
-    /// <param name="memory">The memory of the relay.</param>
+    /// <param name="memory">The relay's shared state.</param>
     /// <param name="stream">The stream to write to.</param>
     /// <param name="abort">Ends the connection at once.</param>
     public ClientConnection(RelayMemory memory, Stream stream, Action abort)
@@ -48,26 +48,26 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
         Traffic = new ClientTraffic(memory.Clock.Now);
     }
 
-    /// <summary>The address by which limits count the client.</summary>
+    /// <summary>The IP address to which connection limits apply.</summary>
     public IPAddress Address { get; init; } = IPAddress.None;
 
     public ClientTraffic Traffic { get; }
 
     public long WaitingBytes => _outbox.Bytes;
 
-    /// <summary>The broadcasts that it was too slow for.</summary>
+    /// <summary>The number of broadcasts dropped because the client was too slow.</summary>
     public long Dropped => _outbox.Dropped;
 
-    /// <summary>The client at the other end; null once the relay no longer counts it as one.</summary>
+    /// <summary>The client at the other end; null once the relay has detached it.</summary>
     public RelayClient? Client { get; set; }
 
-    /// <summary>The session that the client has named, so that it can come back after a loss; null if it has not.</summary>
+    /// <summary>The secret with which the client can resume after a lost connection, or null.</summary>
     public string? Session { get; set; }
 
-    /// <summary>The version of <c>hypertoken.js</c> that the client has named; 0 if it has not.</summary>
+    /// <summary>The version of <c>hypertoken.js</c> that the client has declared, or 0.</summary>
     public int ModuleVersion { get; set; }
 
-    /// <summary>Whether the client has said that it makes and finds claims.</summary>
+    /// <summary>Whether the client has declared support for claims.</summary>
     public bool HasClaims { get; set; }
 
     public ClientTraits Traits { get; set; } = new();
@@ -75,25 +75,25 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
     /// <summary>Limits how many messages of the client may wait for the actor.</summary>
     public ReadCredit Credit { get; } = new(MaxUnhandledMessages, MaxUnhandledBytes);
 
-    /// <summary>Tells whether the client is still there.</summary>
+    /// <summary>Detects a dead connection.</summary>
     public ClientPulse Pulse { get; }
 
     /// <summary>Why the connection is about to end; null while it is not.</summary>
     public CloseReason? Closing { get; private set; }
 
-    /// <summary>Whether nothing more comes from the client.</summary>
+    /// <summary>Whether reading from the client has ended.</summary>
     public bool IsReadToEnd { get; private set; }
 
-    /// <summary>Whether more waits for the client than its limit allows.</summary>
+    /// <summary>Whether a message that must arrive did not fit into the queue.</summary>
     public bool IsOverfull { get; private set; }
 
-    /// <summary>Whether more than half of what may wait does, although the client takes as much as it can.</summary>
+    /// <summary>Whether the queue is more than half full while a write is pending.</summary>
     public bool IsFull => _isWriting && _outbox.Bytes > _settings.QueueBytes / 2;
 
-    /// <summary>Ends when everything has been sent.</summary>
+    /// <summary>Completes when reading has ended and everything has been sent.</summary>
     public Task Ended => _ended.Task;
 
-    /// <summary>Names the writer that sends the client's messages from now on.</summary>
+    /// <summary>Sets the writer that sends the client's messages.</summary>
     public void Open(ClientWriter writer) => _writer = writer;
 
     public void Send(ReadOnlyMemory<byte> message, MessageFormat format, Urgency urgency)
@@ -159,14 +159,14 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
         Abort();
     }
 
-    /// <summary>Ends the connection at once. Any thread may call this. It also wakes the reader if that waits for the actor.</summary>
+    /// <summary>Ends the connection at once, and wakes a reader that is waiting for the actor. Any thread may call this.</summary>
     public void Abort()
     {
         _abort();
         Credit.Abort();
     }
 
-    /// <summary>Notes that nothing more comes from the client.</summary>
+    /// <summary>Records that reading from the client has ended.</summary>
     public void ReadToEnd()
     {
         IsReadToEnd = true;
@@ -194,13 +194,13 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
         return _isWriting && now - _writingSince >= _settings.StallLimit;
     }
 
-    /// <summary>Writes what waits, as much as the connection takes without delay.</summary>
-    /// <param name="relay">The relay's actor, which hears when a pending write has ended.</param>
+    /// <summary>Writes queued frames until the queue is empty or a write does not complete synchronously.</summary>
+    /// <param name="relay">The relay's actor, which is notified when a pending write completes.</param>
     public void Write(IActorRef relay)
     {
         while (!_isWriting && !_outbox.IsEmpty)
         {
-            // Thousands of slow clients may each have a write pending. So no buffer is longer than it must be, and shared bytes need none.
+            // Thousands of slow clients may each have a write pending. So rent the smallest buffer, and write shared bytes without one.
             byte[]? buffer = null;
             if (!_outbox.TryTakeShared(out var bytes))
             {
@@ -225,13 +225,13 @@ internal sealed class ClientConnection : IClientPort, IClientTraits
         EndIfDone();
     }
 
-    /// <summary>Whether the client is full but reads, so that there will be room soon.</summary>
+    /// <summary>Whether the queue is congested but the client is still reading, so that capacity will free up soon.</summary>
     public bool WillHaveRoom(Instant now) => IsFull && Closing is null && now - _writingSince < _settings.ReadsWithin;
 
-    /// <summary>Notes that the writer has taken it off its list.</summary>
+    /// <summary>Records that the writer has removed this connection from its flush list.</summary>
     public void Unlist() => _isListed = false;
 
-    /// <summary>Notes that the pending write has ended. A lost connection takes nothing more.</summary>
+    /// <summary>Records that the pending write has completed. If the connection is lost, drops the queue.</summary>
     public void Written(bool isLost)
     {
         _isWriting = false;

@@ -21,7 +21,7 @@ namespace HyperToken.Relay.Clients;
 /// <summary>Accepts the WebSockets of clients and connects them to the relay's actor.</summary>
 internal sealed class ClientEndpoint
 {
-    /// <summary>Whoever guesses a session can take over its client.</summary>
+    /// <summary>Sessions must be unguessable, because knowing one is enough to impersonate its client.</summary>
     private const int MinSessionLength = 16;
 
     private const int MaxSessionLength = 128;
@@ -42,10 +42,10 @@ internal sealed class ClientEndpoint
     /// <summary>How many clients are connected.</summary>
     public int Clients => _connections.Count;
 
-    /// <summary>Has these tokens, origins and proxies count for the next clients.</summary>
+    /// <summary>Applies new tokens, origins and proxies to future clients.</summary>
     public void Reload(ClientSettings settings, OverlayListenerSettings listener) => _door = DoorOf(settings, listener);
 
-    /// <summary>Answers a request. The task ends when the WebSocket that the request opened has closed.</summary>
+    /// <summary>Handles a request. The task completes when the request's WebSocket has closed.</summary>
     /// <param name="context">The request.</param>
     /// <param name="isInline">
     /// Whether the web server writes to the socket before a write returns. If so, the relay can write to the socket itself after the handshake, which
@@ -53,7 +53,7 @@ internal sealed class ClientEndpoint
     /// </param>
     public async Task AnswerAsync(HttpContext context, bool isInline)
     {
-        // The web server listens on while the peer leaves. A load balancer tries another relay only if the handshake fails.
+        // The web server keeps listening while the peer leaves. A load balancer tries another relay only if the handshake fails.
         if (_memory.Stopped.IsCancellationRequested)
         {
             await PlainAnswer.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, "The relay has stopped.").ConfigureAwait(false);
@@ -183,7 +183,7 @@ internal sealed class ClientEndpoint
         var end = await ReadAsync(socket, connection, guard, HostStop.Of(context)).ConfigureAwait(false);
         _relay.Tell(new RelayActor.Disconnected(connection, end, CloseContent.Of(socket)), ActorRefs.NoSender);
 
-        // Give the client time to take what was sent last. A relay that has stopped sends nothing more.
+        // Give the client time to read the last frames. A relay that has stopped sends nothing more.
         if (end == ReadEnd.Lost
             || await Task.WhenAny(connection.Ended, Task.Delay(LastSends, _memory.Stopped)).ConfigureAwait(false) != connection.Ended)
             connection.Abort();
@@ -195,14 +195,17 @@ internal sealed class ClientEndpoint
             socket.Dispose();
     }
 
-    /// <summary>The session in the client's address, because browsers cannot set headers for a WebSocket.</summary>
+    /// <summary>Reads the session from the query string, because browsers cannot set headers for a WebSocket.</summary>
     private static string? SessionOf(HttpRequest request) => request.Query["hypertoken-session"].FirstOrDefault();
 
-    /// <summary>The version of <c>hypertoken.js</c> in the client's address; 0 if there is none.</summary>
+    /// <summary>Reads the version of <c>hypertoken.js</c> from the query string; 0 if there is none.</summary>
     internal static int ModuleVersionOf(HttpRequest request) =>
         int.TryParse(request.Query["hypertoken-client"].FirstOrDefault(), NumberStyles.None, CultureInfo.InvariantCulture, out var version) ? version : 0;
 
-    /// <summary>Reads until the client has gone. A relay that stops cuts the connection, and a web server that stops has the relay close it.</summary>
+    /// <summary>
+    /// Reads until the client disconnects. The connection is aborted if the relay has stopped, and closed gracefully if the web server
+    /// stops.
+    /// </summary>
     private async Task<ReadEnd> ReadAsync(WebSocket socket, ClientConnection connection, RoomGuard? guard, CancellationToken hostStop)
     {
         await using var cut = _memory.Stopped.Register(connection.Abort).ConfigureAwait(false);

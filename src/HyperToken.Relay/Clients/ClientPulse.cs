@@ -2,7 +2,7 @@ using HyperToken.Overlay;
 
 namespace HyperToken.Relay.Clients;
 
-/// <summary>Finds out whether a client is still there: it says when to ping a silent client, and when to give up on it.</summary>
+/// <summary>Decides when to ping a silent client, and when its connection has timed out.</summary>
 internal sealed class ClientPulse
 {
     private readonly TimeSpan _interval;
@@ -15,7 +15,7 @@ internal sealed class ClientPulse
     /// <param name="now">The time.</param>
     public ClientPulse(TimeSpan interval, Instant now) => (_interval, _heard) = (interval, now);
 
-    /// <summary>Notes that something came from the client. Its reader calls this, on any thread.</summary>
+    /// <summary>Records activity from the client. The reader calls this, on any thread.</summary>
     public void Beat() => Volatile.Write(ref _reads, _reads + 1);
 
     /// <summary>Whether to ping the client now.</summary>

@@ -86,7 +86,9 @@ internal sealed class ClientReader
         }
     }
 
-    /// <summary>Makes room for more of a message. Thousands of clients may send long ones at once, so these take only memory that is really free.</summary>
+    /// <summary>
+    /// Doubles the buffer. Thousands of clients may send long messages at once, so a large buffer grows only while memory is available.
+    /// </summary>
     private bool TryGrow()
     {
         if (_buffer.Length >= MaxKeptBytes && MemoryGuard.IsNearLimit())
@@ -100,7 +102,7 @@ internal sealed class ClientReader
         return true;
     }
 
-    /// <summary>Takes a message out of the buffer. A long one takes the buffer along.</summary>
+    /// <summary>Copies a message out of the buffer. A long message takes ownership of the buffer instead.</summary>
     private ReadOnlyMemory<byte> Take(int length)
     {
         if (_buffer.Length <= MaxKeptBytes)
@@ -121,7 +123,7 @@ internal sealed class ClientReader
         _relay.Tell(new RelayActor.Received(_connection, bytes.Length, ClientMessage.FormatOf(bytes.Span), message, error), ActorRefs.NoSender);
     }
 
-    /// <summary>Closes the connection and waits for the client's answer. Messages that still come are ignored.</summary>
+    /// <summary>Closes the connection and waits for the client's close frame. Further messages are ignored.</summary>
     private async Task<ReadEnd> RefuseAsync(WebSocket socket, CloseReason reason)
     {
         _relay.Tell(new RelayActor.Refused(_connection, reason), ActorRefs.NoSender);

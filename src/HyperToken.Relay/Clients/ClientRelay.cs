@@ -17,7 +17,7 @@ public sealed class ClientRelay : IAsyncDisposable
     private static readonly ConditionalWeakTable<HyperTokenPeer, SemaphoreSlim> Starts = [];
     private readonly IActorRef _actor;
 
-    /// <summary>Whether it was started for server code in rooms, and nobody has asked for a relay for clients since.</summary>
+    /// <summary>Whether the relay was started implicitly for server code in rooms, and has not been opened for clients yet.</summary>
     private bool _isForRooms;
 
     private ClientRelay(IActorRef actor, RelayMemory memory)
@@ -33,7 +33,7 @@ public sealed class ClientRelay : IAsyncDisposable
     /// <summary>Describes the relay and its network. The report is at most a second old.</summary>
     public RelayReport Report => Memory.Report;
 
-    /// <summary>Cancelled when the relay has stopped: because somebody stopped it or its peer, or because it crashed too often.</summary>
+    /// <summary>Cancelled when the relay has stopped, because it was disposed, its peer stopped, or it crashed too often.</summary>
     public CancellationToken Stopped => Memory.Stopped;
 
     internal IActorRef Actor => _actor;
@@ -57,7 +57,7 @@ public sealed class ClientRelay : IAsyncDisposable
     /// <summary>Lists the busiest clients.</summary>
     internal Task<ClientsView> ListClientsAsync() => Memory.Peer.AskAsync<ClientsView>(_actor, new RelayActor.ListClients());
 
-    /// <summary>Has these limits, tokens, origins and TURN servers count for the next clients. The other settings need a restart.</summary>
+    /// <summary>Applies new limits, tokens, origins and TURN servers to future clients. The other settings need a restart.</summary>
     internal void Reload(ClientSettings settings, OverlayListenerSettings listener)
     {
         settings.Warnings.WriteTo(Memory.Peer.Extension.Limits);
@@ -74,14 +74,16 @@ public sealed class ClientRelay : IAsyncDisposable
         Endpoint.Reload(settings, listener);
     }
 
-    /// <summary>Closes the connections of all clients with 1012, tells the other relays, and stops.</summary>
+    /// <summary>Closes the connections of all clients with 1012, notifies the other relays, and stops.</summary>
     public async ValueTask DisposeAsync()
     {
         _actor.Tell(RelayActor.Stop.Instance, ActorRefs.NoSender);
         await Task.Delay(StopLimit, Memory.Stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <summary>Other relays know a relay by its peer, so server code and clients have to share one.</summary>
+    /// <summary>
+    /// A relay is identified by its peer, so server code and clients must share one relay. Starts are therefore serialized per peer.
+    /// </summary>
     private static async Task<ClientRelay> StartInTurnAsync(HyperTokenPeer peer, ClientSettings? settings)
     {
         var turn = Starts.GetValue(peer, _ => new SemaphoreSlim(1));
@@ -121,7 +123,7 @@ public sealed class ClientRelay : IAsyncDisposable
         return relay;
     }
 
-    /// <summary>A new relay would not have the rooms of this one.</summary>
+    /// <summary>Reuses this relay for clients, because a new relay would not have its rooms.</summary>
     private ClientRelay OpenForClients(ClientSettings settings)
     {
         var running = Memory.Settings;

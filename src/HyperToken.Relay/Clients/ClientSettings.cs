@@ -23,18 +23,22 @@ public sealed record ClientSettings
     /// <summary>How many clients may be connected at once from one IP address, 1 or more. Further clients are refused with 429.</summary>
     public int MaxClientsPerAddress { get; init; } = 1000;
 
-    /// <summary>The web pages whose clients may connect, by their origins, such as <c>https://app.example</c>. If there are none, every page may.</summary>
+    /// <summary>
+    /// The origins of the web pages that may connect, such as <c>https://app.example</c>. An empty list allows every origin.
+    /// </summary>
     public IReadOnlyList<string> AllowedOrigins { get; init; } = [];
 
-    /// <summary>The token that clients must bring, at least 16 characters; null if they need none. Others are refused with 401.</summary>
+    /// <summary>
+    /// The token that clients must present, at least 16 characters; null if they need none. Clients without it are refused with 401.
+    /// </summary>
     public string? ClientToken { get; init; }
 
     /// <summary>The tokens that are accepted beside <see cref="ClientToken"/>.</summary>
     internal IReadOnlyList<string> OtherTokens { get; init; } = [];
 
     /// <summary>
-    /// Decides what each client may do: outside rooms as it connects, and in each room that it asks for. Members then see each other's
-    /// users. If it throws or takes over 8 seconds, the client is refused. Null lets everybody do everything.
+    /// Authorizes each client: for the lobby when it connects, and for each room that it requests. Members then see each other's user ids.
+    /// If the callback throws or takes over 8 seconds, the client is refused. Null allows everything.
     /// </summary>
     public Func<RoomAccessRequest, ValueTask<RoomAccess>>? Authorize { get; init; }
 
@@ -47,19 +51,19 @@ public sealed record ClientSettings
     /// <summary>The longest message of a client, in bytes, 1 or more. A longer one closes the client's connection with 1009.</summary>
     public int MaxMessageBytes { get; init; } = 16 << 20;
 
-    /// <summary>How many messages a client may send in a while; null if there is no limit.</summary>
+    /// <summary>The rate limit for each client's messages; null if there is no limit.</summary>
     public MessageLimit? MessageLimit { get; init; } = new();
 
     /// <summary>
-    /// How many bytes may wait for a client that does not keep up; each message counts 64 bytes more than it has. Beyond that the relay drops and counts the
-    /// oldest broadcasts. If that makes too little room, it closes the connection with 1013.
+    /// The capacity of each client's send queue, in bytes. Each message counts as its length plus 64 bytes. When the queue is full, the
+    /// relay drops and counts the oldest broadcasts. If that is not enough, it closes the connection with 1013.
     /// </summary>
     public int QueueBytes { get; init; } = 4 << 20;
 
-    /// <summary>How long a client may take nothing although something waits for it, before its connection is closed with 1013.</summary>
+    /// <summary>How long a write to a client may stall before the relay closes the connection with 1013.</summary>
     public TimeSpan StallLimit { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long the others wait for a client whose queue is full and that takes nothing.</summary>
+    /// <summary>How long a congested client that has stopped reading holds up the other clients.</summary>
     internal TimeSpan ReadsWithin { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>How long a client may be silent before the relay pings it, and how long it may take to answer.</summary>
@@ -75,7 +79,7 @@ public sealed record ClientSettings
     /// <exception cref="HyperTokenConfigurationException">A value is not allowed, or a setting does not exist.</exception>
     public static ClientSettings Create(Config config) => Create(config, MemoryBudgets.Available);
 
-    /// <summary>Reads the settings for a process whose heap may grow to so many bytes.</summary>
+    /// <summary>Reads the settings for a process whose heap may grow to <paramref name="memory"/> bytes.</summary>
     internal static ClientSettings Create(Config config, long memory)
     {
         ArgumentNullException.ThrowIfNull(config);
@@ -91,7 +95,7 @@ public sealed record ClientSettings
             AllowedOrigins = reader.List("allowed-origins", "the origins of web pages, such as https://app.example", WebOrigin.Parse),
             ClientToken = tokens.Count > 0 ? tokens[0] : null,
 
-            // Settings are compared as records, so all empty lists have to be the same.
+            // Records compare lists by reference, so all empty lists must be the same instance.
             OtherTokens = tokens.Skip(1).ToArray() is [_, ..] others ? others : Array.Empty<string>(),
             RoomFolder = reader.Section("room").Text("folder") is { Length: > 0 } folder ? folder : null,
             MaxMessageBytes = reader.Size("max-message", 1 << 10, 64 << 20),

@@ -3,8 +3,8 @@ using Akka.Actor;
 namespace HyperToken.Relay.Clients;
 
 /// <summary>
-/// Stands between the framework's WebSocket and the connection. The relay uses that WebSocket for reading only. What it writes by itself are control
-/// frames, which have to wait their turn among the messages that the relay sends.
+/// Sits between the framework's WebSocket and the connection. The relay uses that WebSocket only for reading. The WebSocket still writes
+/// control frames, and this stream queues them behind the relay's messages.
 /// </summary>
 internal sealed class ClientStream : Stream
 {
@@ -44,10 +44,10 @@ internal sealed class ClientStream : Stream
     }
 
     /// <summary>
-    /// Reads what a client still sends after it was told why its connection ends. Otherwise the system would reset the connection, and the client could
-    /// lose its close frame.
+    /// Discards input after the close frame has been sent. Otherwise the operating system would reset the connection, and the client could
+    /// lose that frame.
     /// </summary>
-    /// <param name="limit">For how long.</param>
+    /// <param name="limit">The time-out.</param>
     public async Task DrainAsync(TimeSpan limit)
     {
         using var stop = new CancellationTokenSource(limit);
@@ -56,16 +56,18 @@ internal sealed class ClientStream : Stream
         {
             while (await _stream.ReadAsync(buffer, stop.Token).ConfigureAwait(false) > 0)
             {
-                // It is of no interest.
+                // Discard the bytes.
             }
         }
         catch (Exception ended) when (ended is OperationCanceledException or IOException or ObjectDisposedException)
         {
-            // The client has had its time, or is gone.
+            // The time-out has passed, or the client has disconnected.
         }
     }
 
-    /// <summary>Takes one control frame, whose head has two bytes. A client that sends pings faster than the relay answers has to wait.</summary>
+    /// <summary>
+    /// Queues one control frame, whose header has two bytes. Applies back-pressure to a client that pings faster than the relay responds.
+    /// </summary>
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
         const byte opcode = 0x0f;

@@ -2,10 +2,10 @@ using HyperToken.Overlay;
 
 namespace HyperToken.Relay.Clients;
 
-/// <summary>Counts what one client sends and gets, and knows the rates of the last seconds. Only the relay's actor uses it.</summary>
+/// <summary>Counts one client's traffic, and computes its recent rates. Only the relay's actor uses it.</summary>
 internal sealed class ClientTraffic(Instant since)
 {
-    /// <summary>The time after which a second counts about a third as much for the rates.</summary>
+    /// <summary>The time constant of the exponential moving average.</summary>
     private const double SmoothingSeconds = 3;
 
     private (Instant At, long Received, long Sent, long Bytes) _sample = (since, 0, 0, 0);
@@ -20,7 +20,7 @@ internal sealed class ClientTraffic(Instant since)
 
     public long SentBytes { get; set; }
 
-    /// <summary>Messages of the client, messages to it, and the bytes of both, each in a second.</summary>
+    /// <summary>Messages received, messages sent, and bytes in both directions, per second.</summary>
     public (double Received, double Sent, double Bytes) Rates { get; private set; }
 
     public void OnReceived(int bytes) => (Received, ReceivedBytes) = (Received + 1, ReceivedBytes + bytes);

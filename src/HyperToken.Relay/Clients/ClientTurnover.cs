@@ -4,12 +4,12 @@ using HyperToken.Overlay.Relaying;
 namespace HyperToken.Relay.Clients;
 
 /// <summary>
-/// Collects the clients that come and go, and tells the relay of all of them at once. Each client hears of every other one. So when thousands come or go
-/// together, as when a network fails, one after the other would make millions of notices, many of them for clients that have gone too.
+/// Batches connections and disconnections for the relay. Each client is notified of every other client. When thousands reconnect together,
+/// handling them one by one would produce millions of notices, many for clients that have disconnected too.
 /// </summary>
 internal sealed class ClientTurnover
 {
-    /// <summary>A client that comes or goes alone is not kept waiting. Those that follow wait for this long at most.</summary>
+    /// <summary>The first change after a quiet period is applied without this delay. Later changes wait at most this long.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     private readonly RelayComponent _relay;
@@ -23,17 +23,16 @@ internal sealed class ClientTurnover
     /// <summary>When <see cref="FlushIfDue"/> has to be called next.</summary>
     public Instant NextDeadline => _arriving.Count + _leaving.Count == 0 ? Instant.Never : _nextAt;
 
-    /// <summary>Notes a client that has connected.</summary>
     public void Came(ClientConnection connection, Instant now) => Collect(_arriving, connection, now);
 
-    /// <summary>Notes a client that has said goodbye.</summary>
+    /// <summary>Records a client that has closed its connection gracefully.</summary>
     public void Left(ClientConnection connection, Instant now)
     {
         connection.Client!.Departure = Departure.Goodbye;
         Collect(_leaving, connection, now);
     }
 
-    /// <summary>Notes a client whose connection broke. If it has a session, it may come back.</summary>
+    /// <summary>Records a lost connection. A client with a session may resume.</summary>
     public void Lost(ClientConnection connection, Instant now)
     {
         if (_relay.TryKeep(connection.Client!, now))
@@ -42,14 +41,13 @@ internal sealed class ClientTurnover
             Collect(_leaving, connection, now);
     }
 
-    /// <summary>Tells the relay, if it is time.</summary>
     public void FlushIfDue(Instant now)
     {
         if (NextDeadline <= now)
             Flush(now);
     }
 
-    /// <summary>Tells the relay. This comes before any message that a newcomer may have sent or should hear.</summary>
+    /// <summary>Applies the pending changes. Call it before routing a message that a new client may have sent or should receive.</summary>
     public void Flush(Instant now)
     {
         if (_arriving.Count + _leaving.Count == 0)
@@ -87,7 +85,7 @@ internal sealed class ClientTurnover
         return true;
     }
 
-    /// <summary>Tells the relay at once that it has these clients no longer.</summary>
+    /// <summary>Removes these clients from the relay at once.</summary>
     public void Forget(IReadOnlyCollection<ClientConnection> connections, Instant now)
     {
         var clients = connections.Select(connection => connection.Client).OfType<RelayClient>().ToArray();
@@ -102,7 +100,7 @@ internal sealed class ClientTurnover
     {
         connections.Add(connection);
 
-        // Those that wait in the mailbox now come along.
+        // Changes that are already in the mailbox join this batch.
         if (now >= _nextAt)
             _writer.FlushSoon();
     }

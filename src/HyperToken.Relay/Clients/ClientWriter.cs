@@ -4,8 +4,8 @@ using HyperToken.Overlay;
 namespace HyperToken.Relay.Clients;
 
 /// <summary>
-/// Writes to the clients for which something waits. It does so after the actor has routed everything in its mailbox, so a client gets many messages in one
-/// write; the busier the relay, the more.
+/// Flushes the clients' send queues after the actor has routed everything in its mailbox. So the busier the relay is, the more messages
+/// share one write.
 /// </summary>
 internal sealed class ClientWriter
 {
@@ -13,13 +13,13 @@ internal sealed class ClientWriter
     private readonly List<ClientConnection> _waiting = [];
     private bool _isDue;
 
-    /// <param name="relay">The relay's actor. It hears when there is something to write, and when a pending write has ended.</param>
+    /// <param name="relay">The relay's actor. It is notified when there is something to write, and when a pending write completes.</param>
     public ClientWriter(IActorRef relay) => _relay = relay;
 
-    /// <summary>The connections that were full when something was last sent to them.</summary>
+    /// <summary>The connections that were congested at their last send.</summary>
     public HashSet<ClientConnection> Full { get; } = [];
 
-    /// <summary>Whether clients that read have to catch up first. Otherwise they would lose what comes next.</summary>
+    /// <summary>Whether to apply back-pressure, so that congested clients that are still reading do not lose messages.</summary>
     public bool IsBehind(Instant now)
     {
         if (Full.Count == 0)
@@ -29,14 +29,14 @@ internal sealed class ClientWriter
         return Full.Count > 0;
     }
 
-    /// <summary>Adds a connection for which something waits.</summary>
+    /// <summary>Schedules a connection for the next flush.</summary>
     public void Add(ClientConnection connection)
     {
         FlushSoon();
         _waiting.Add(connection);
     }
 
-    /// <summary>Has the relay's actor write when it has handled everything that waits in its mailbox now.</summary>
+    /// <summary>Schedules a flush behind the messages that are now in the actor's mailbox.</summary>
     public void FlushSoon()
     {
         if (_isDue)
@@ -47,7 +47,7 @@ internal sealed class ClientWriter
     }
 
     /// <summary>Writes to all connections that were added.</summary>
-    /// <param name="overfull">Closes a connection for which too much waits. It may add others meanwhile.</param>
+    /// <param name="overfull">Closes a connection whose queue has overflowed. It may schedule further connections.</param>
     public void Flush(Action<ClientConnection> overfull)
     {
         for (var i = 0; i < _waiting.Count; i++)

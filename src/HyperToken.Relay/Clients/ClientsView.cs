@@ -5,7 +5,7 @@ namespace HyperToken.Relay.Clients;
 
 /// <summary>Lists the clients of a relay, as the admin endpoint shows them at <c>/admin/relay/clients</c>.</summary>
 /// <param name="Count">The number of all its clients.</param>
-/// <param name="Clients">The busiest, by the bytes that wait for them and those that they send and get in a second.</param>
+/// <param name="Clients">The busiest clients, by queued bytes plus bytes per second.</param>
 internal sealed record ClientsView(int Count, IReadOnlyList<ClientView> Clients)
 {
     private const int MaxListed = 100;
@@ -13,7 +13,7 @@ internal sealed record ClientsView(int Count, IReadOnlyList<ClientView> Clients)
     /// <summary>The number of rooms in the whole network.</summary>
     public int RoomCount { get; init; }
 
-    /// <summary>The largest of them.</summary>
+    /// <summary>The largest rooms.</summary>
     public IReadOnlyList<RoomLine> Rooms { get; init; } = [];
 
     public static ClientsView Of(IEnumerable<ClientConnection> connections, IReadOnlyCollection<Room> rooms, Instant now)
@@ -30,8 +30,8 @@ internal sealed record ClientsView(int Count, IReadOnlyList<ClientView> Clients)
 
 /// <summary>Shows one room.</summary>
 /// <param name="Code">Its code.</param>
-/// <param name="Members">Its clients at all relays.</param>
-/// <param name="Here">Those at this relay.</param>
+/// <param name="Members">The number of its clients at all relays.</param>
+/// <param name="Here">The number of its clients at this relay.</param>
 /// <param name="StateCharacters">The length of its state.</param>
 /// <param name="KeepStateMs">For how long the state outlives the last member.</param>
 internal sealed record RoomLine(string Code, int Members, int Here, long StateCharacters, double KeepStateMs)
@@ -40,7 +40,7 @@ internal sealed record RoomLine(string Code, int Members, int Here, long StateCh
         new(room.Code, room.Size, room.Plain.Count + room.News.Listeners, room.State.Characters, room.KeepState.TotalMilliseconds);
 }
 
-/// <summary>Shows one client. <i>Received</i> and <i>sent</i> are meant from the relay's side.</summary>
+/// <summary>Shows one client. <i>Received</i> and <i>sent</i> are from the relay's point of view.</summary>
 internal sealed record ClientView(
     string Id, string Address, double ConnectedMs, long Received, long ReceivedBytes, double ReceivedPerSecond, long Sent, long SentBytes, double SentPerSecond, long WaitingBytes, long Dropped)
 {

@@ -4,10 +4,10 @@ using System.Text;
 
 namespace HyperToken.Relay.Clients;
 
-/// <summary>Writes the content of close frames: a status code and a few words.</summary>
+/// <summary>Writes the content of close frames: a status code and a description.</summary>
 internal static class CloseContent
 {
-    /// <summary>Returns what the relay tells a client when it closes the connection.</summary>
+    /// <summary>Returns the content for a close that the relay initiates.</summary>
     public static ReadOnlyMemory<byte> Of(CloseReason reason) => reason switch
     {
         CloseReason.RateLimit => Write(WebSocketCloseStatus.PolicyViolation, "Rate limit exceeded"),
@@ -24,13 +24,15 @@ internal static class CloseContent
         _ => default,
     };
 
-    /// <summary>Returns what the client said when it closed the connection, to say it back.</summary>
+    /// <summary>Returns the content of the client's close frame, to echo it.</summary>
     public static ReadOnlyMemory<byte> Of(WebSocket closed) =>
         closed.CloseStatus is { } status and not WebSocketCloseStatus.Empty ? Write(status, closed.CloseStatusDescription ?? "") : default;
 
-    /// <summary>Whether a client that closed the connection with these words will not come back.</summary>
+    /// <summary>Whether a close frame means that the client has left for good.</summary>
     /// <param name="content">The content of its close frame.</param>
-    /// <param name="hasModule">Whether it uses <c>hypertoken.js</c>. Firefox closes with 1001 before such a page can say goodbye.</param>
+    /// <param name="hasModule">
+    /// Whether the client uses <c>hypertoken.js</c>. Firefox closes with 1001 before such a page can close with 1000.
+    /// </param>
     public static bool IsGoodbye(ReadOnlySpan<byte> content, bool hasModule) =>
         content.IsEmpty || (WebSocketCloseStatus)BinaryPrimitives.ReadUInt16BigEndian(content) switch
         {

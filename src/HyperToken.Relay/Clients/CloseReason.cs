@@ -9,7 +9,7 @@ internal enum CloseReason
     /// <summary>The connection broke.</summary>
     Lost,
 
-    /// <summary>The client did not speak WebSocket.</summary>
+    /// <summary>The client violated the WebSocket protocol.</summary>
     Misspoken,
 
     /// <summary>The client has sent too many messages.</summary>

@@ -1,9 +1,13 @@
 namespace HyperToken.Relay.Clients;
 
-/// <summary>Tells whether this process may soon run out of memory: of its container, of its own limit, or of the machine.</summary>
+/// <summary>
+/// Detects that this process is close to its memory limit, whether that is the container's, the runtime's or the machine's.
+/// </summary>
 internal static class MemoryGuard
 {
-    /// <summary>The share of the memory above which new clients are refused. The rest is for the clients that are there, and for the collector.</summary>
+    /// <summary>
+    /// The share of memory above which new clients are refused. The rest is for connected clients and the garbage collector.
+    /// </summary>
     private const double MostUsed = 0.65;
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
@@ -16,7 +20,7 @@ internal static class MemoryGuard
         if (GC.GetTotalMemory(forceFullCollection: false) < most)
             return false;
 
-        // Much of it may be garbage. Only a collection tells, and in a rush the next one may come too late.
+        // Much of the heap may be garbage. Force a collection to find out, because under load the next one may come too late.
         var (now, last) = (Environment.TickCount64 * TimeSpan.TicksPerMillisecond, Volatile.Read(ref _lookedAt));
         if (now - last >= Pause.Ticks && Interlocked.CompareExchange(ref _lookedAt, now, last) == last)
             GC.Collect();

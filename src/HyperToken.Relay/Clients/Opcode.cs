@@ -1,23 +1,23 @@
 namespace HyperToken.Relay.Clients;
 
-/// <summary>What a WebSocket frame is (RFC 6455, section 5.2).</summary>
+/// <summary>The type of a WebSocket frame (RFC 6455, section 5.2).</summary>
 internal enum Opcode : byte
 {
-    /// <summary>Not a frame but several, which have their heads already. This is never sent.</summary>
+    /// <summary>Marks bytes that already consist of complete frames. This value is never sent.</summary>
     Framed = 0,
 
     /// <summary>A message in UTF-8.</summary>
     Text = 1,
 
-    /// <summary>A message in bytes.</summary>
+    /// <summary>A binary message.</summary>
     Binary = 2,
 
-    /// <summary>The last frame of a side.</summary>
+    /// <summary>Starts or completes the closing handshake.</summary>
     Close = 8,
 
-    /// <summary>A question whether the other side is there.</summary>
+    /// <summary>A keep-alive request.</summary>
     Ping = 9,
 
-    /// <summary>The answer.</summary>
+    /// <summary>The response to a ping.</summary>
     Pong = 10,
 }

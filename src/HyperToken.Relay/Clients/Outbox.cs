@@ -4,12 +4,12 @@ using HyperToken.Overlay.Relaying;
 namespace HyperToken.Relay.Clients;
 
 /// <summary>
-/// Holds the WebSocket frames that wait for one client, in their order. When it is full, it drops the oldest broadcasts. Clients share the bytes of a
-/// message until these are copied into the buffer that is written.
+/// The queue of WebSocket frames for one client. When it is full, it drops the oldest broadcasts. Clients share the bytes of a message
+/// until they are copied into the write buffer.
 /// </summary>
 internal sealed class Outbox
 {
-    /// <summary>About how much memory a waiting frame takes beside its content.</summary>
+    /// <summary>The approximate memory of a queued frame, apart from its content.</summary>
     private const int FrameCost = 64;
 
     private const int LongBytes = 4 << 10;
@@ -26,23 +26,24 @@ internal sealed class Outbox
     private long _number;
     private ReadOnlyMemory<byte> _rest;
 
-    /// <param name="maxBytes">How many bytes may wait; each frame counts 64 bytes more than it has. While less than half of that waits, any frame may follow.</param>
+    /// <param name="maxBytes">
+    /// The capacity. Each frame counts as its length plus 64 bytes. While the queue is less than half full, any frame fits.
+    /// </param>
     /// <param name="counters">Counts the dropped broadcasts.</param>
     public Outbox(int maxBytes, ClientCounters counters) => (_maxBytes, _counters) = (maxBytes, counters);
 
-    /// <summary>Whether nothing waits.</summary>
     public bool IsEmpty => _rest.IsEmpty && _broadcasts.Count == 0 && _certain.Count == 0;
 
-    /// <summary>How many bytes wait at most.</summary>
+    /// <summary>An upper bound for the number of queued bytes.</summary>
     public long Bytes => _bytes + _rest.Length;
 
     public long Dropped { get; private set; }
 
-    /// <summary>Whether there is room for a frame of this length without dropping another.</summary>
+    /// <summary>Whether a frame of this length fits without dropping another.</summary>
     public bool HasRoomFor(int length) => _bytes + Math.Min(length + FrameCost, _maxBytes / 2) <= _maxBytes;
 
-    /// <summary>Adds a frame. If there is no room, it drops the oldest broadcasts, or the new one if no older broadcast waits.</summary>
-    /// <returns>False if the frame must not be dropped but finds no room, because the client is too slow.</returns>
+    /// <summary>Adds a frame. If the queue is full, drops the oldest broadcasts, or the new broadcast if no older one is queued.</summary>
+    /// <returns>False if the frame must not be dropped but does not fit, because the client is too slow.</returns>
     public bool TryAdd(ReadOnlyMemory<byte> content, Opcode opcode, Urgency urgency)
     {
         while (!HasRoomFor(content.Length))
@@ -64,7 +65,7 @@ internal sealed class Outbox
         return true;
     }
 
-    /// <summary>Takes bytes that many clients share, if they are next and so many that they are better written from where they are.</summary>
+    /// <summary>Dequeues the next item if it is a shared batch that is long enough to write without copying.</summary>
     public bool TryTakeShared(out ReadOnlyMemory<byte> bytes)
     {
         bytes = default;
@@ -104,7 +105,7 @@ internal sealed class Outbox
         }
     }
 
-    /// <summary>Drops everything that waits, except the rest of a frame that is partly written.</summary>
+    /// <summary>Drops all queued frames, except the rest of a partly written frame.</summary>
     public void Clear()
     {
         _broadcasts.Clear();

@@ -1,12 +1,12 @@
 namespace HyperToken.Relay.Clients;
 
-/// <summary>Why nothing more comes from a client.</summary>
+/// <summary>Why reading from a client has ended.</summary>
 internal enum ReadEnd
 {
     /// <summary>The client has closed the connection.</summary>
     Closed = 0,
 
-    /// <summary>The client did not speak WebSocket. The framework has told it so.</summary>
+    /// <summary>The client violated the WebSocket protocol. The framework has sent it a close frame.</summary>
     Misspoken,
 
     /// <summary>The connection has broken.</summary>

@@ -15,7 +15,7 @@ internal enum RefusalReason
     /// <summary>The process has little memory left.</summary>
     Memory,
 
-    /// <summary>The client has not brought the relay's token.</summary>
+    /// <summary>The client has not presented a valid token.</summary>
     Token,
 
     /// <summary>The process has few file descriptors left.</summary>

@@ -10,8 +10,8 @@ using HyperToken.Relay.Rooms;
 namespace HyperToken.Relay.Clients;
 
 /// <summary>
-/// Runs a relay: it passes messages between the clients' connections, the <see cref="RelayComponent"/> that decides what becomes of them, and the
-/// relay's peer. After a crash it no longer knows its clients, so it disconnects them, and they connect again.
+/// Runs a relay. It passes messages between the clients' connections, the <see cref="RelayComponent"/> that routes them, and the relay's
+/// peer. A crash loses the list of clients, so the actor then disconnects them, and they reconnect.
 /// </summary>
 internal sealed class RelayActor : UntypedActor, IWithTimers
 {
@@ -28,7 +28,8 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     private readonly LocalClients _local;
     private readonly RoomFolder? _folder;
 
-    // Messages and disconnections of clients, kept in order while other clients catch up. Senders get no further credit meanwhile, so their sockets wait too.
+    // Client events that back-pressure has deferred, in order. Their senders get no further read credit meanwhile, so the back-pressure
+    // reaches their sockets.
     private readonly Queue<IClientEvent> _waiting = [];
     private readonly Action<ClientConnection> _overfull;
     private DeadlineTimer _timer = null!;
@@ -82,7 +83,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         _isRestarting = true;
         _log.Warning("The relay of peer {Peer} has crashed and disconnects its {Count} clients; they can connect again", _memory.Peer.Id.ShortId, _connections.Count);
 
-        // The other relays then start to count this relay's messages from the beginning.
+        // Make the other relays reset their sequence numbers for this relay.
         _relay.Leave(_memory.Clock.Now, _output);
         base.PreRestart(reason, message);
     }
@@ -177,7 +178,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
                 _memory.Counters.Unpublished++;
                 break;
             case IPeerEvent:
-                // The peer tells its relay everything. This event does not concern clients.
+                // The peer sends all its events to the relay. The remaining ones do not concern clients.
                 break;
             default:
                 Unhandled(message);
@@ -218,7 +219,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     {
         _turnover.Flush(_now);
 
-        // Clients that wait come first, even if the news that the peer has caught up is still in the mailbox.
+        // Resume blocked clients first, even if CaughtUp is still in the mailbox.
         GoOn();
         var connection = received.From;
         connection.Traffic.OnReceived(received.Bytes);
@@ -240,7 +241,7 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
             _memory.Peer.Extension.Limits.Warn("hypertoken.broadcast.max-payload", "longer messages of clients do not reach the clients of other relays");
     }
 
-    /// <summary>Lets waiting clients go on once the peer has caught up with what the relay wants it to publish.</summary>
+    /// <summary>Releases the read credit of blocked clients once the peer has worked off its publishing backlog.</summary>
     private void GoOn()
     {
         while (!_output.IsBehind && _heldUp.TryDequeue(out var received))
@@ -336,10 +337,10 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     /// <summary>Answered with a <see cref="ClientsView"/>.</summary>
     internal sealed record ListClients : IInternalMessage;
 
-    /// <summary>The settings in the memory have changed.</summary>
+    /// <summary>The settings in <see cref="RelayMemory"/> have changed.</summary>
     internal sealed record Reloaded : IInternalMessage;
 
-    /// <summary>A message or a disconnection of a client. The relay handles those of one client in their order.</summary>
+    /// <summary>A client's message or disconnection. The relay handles each client's events in order.</summary>
     internal interface IClientEvent : IInternalMessage;
 
     /// <summary>A client has sent something: a message, or bytes that the relay cannot read.</summary>
@@ -351,13 +352,15 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
     /// <summary>Close the connection of a client: it broke a rule, or the web server is about to stop.</summary>
     internal sealed record Refused(ClientConnection Connection, CloseReason Reason) : IClientEvent;
 
-    /// <summary>Nothing more comes from a client. If the client closed the connection, it gets its own last word back.</summary>
+    /// <summary>Reading from a client has ended. If the client sent a close frame, the relay echoes it.</summary>
     internal sealed record Disconnected(ClientConnection Connection, ReadEnd End, ReadOnlyMemory<byte> LastWord) : IClientEvent;
 
-    /// <summary>A slow connection has taken what was pending, and can be written to again, unless it is lost.</summary>
+    /// <summary>A pending write has completed. The connection is writable again, unless it is lost.</summary>
     internal sealed record Written(ClientConnection Connection, bool IsLost) : IInternalMessage;
 
-    /// <summary>Write what waits for clients. The relay sends this to itself, so it has routed everything that was already in its mailbox.</summary>
+    /// <summary>
+    /// Flush the clients' queues. The actor sends this to itself, so that it first routes everything already in its mailbox.
+    /// </summary>
     internal sealed class Flush : IInternalMessage
     {
         public static readonly Flush Instance = new();

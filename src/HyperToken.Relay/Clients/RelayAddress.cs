@@ -5,11 +5,12 @@ using HyperToken.Relay.Overlay;
 
 namespace HyperToken.Relay.Clients;
 
-/// <summary>Finds the address at which clients connect to a relay, so that other relays can name it to theirs.</summary>
+/// <summary>Determines the address at which clients connect to a relay, so that other relays can advertise it.</summary>
 internal static class RelayAddress
 {
     /// <summary>
-    /// Returns the configured address, or that of the relay's peer, with the path for clients in place of that for peers. Empty if nobody else can reach it.
+    /// Returns the configured address. The default is the peer's address, with the client path in place of the overlay path. Returns an
+    /// empty string if that address is unusable for clients.
     /// </summary>
     public static string Of(RelaySettings settings, Contact peer, string path = "")
     {
@@ -24,7 +25,7 @@ internal static class RelayAddress
         return Uri.TryCreate(address, UriKind.Absolute, out var uri) && !IsAny(uri) ? address : "";
     }
 
-    /// <summary>Whether an address stands for all addresses of its machine.</summary>
+    /// <summary>Whether the host is a wildcard address, such as 0.0.0.0.</summary>
     private static bool IsAny(Uri address) =>
         IPAddress.TryParse(address.IdnHost, out var ip) && (ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any));
 }

@@ -5,7 +5,7 @@ using HyperToken.Peers;
 
 namespace HyperToken.Relay.Clients;
 
-/// <summary>Keeps what a relay needs after a crash of its actor, and what others may read without asking the actor.</summary>
+/// <summary>The relay's state that survives a crash of its actor. Other threads read it without asking the actor.</summary>
 internal sealed class RelayMemory
 {
     private readonly CancellationTokenSource _stopped = new();

@@ -8,10 +8,10 @@ using HyperToken.Publishing;
 
 namespace HyperToken.Relay.Clients;
 
-/// <summary>Lets the relay's peer carry out what the relay's logic has decided, and reports the results to the relay's actor.</summary>
+/// <summary>Passes the requests of the relay's logic to the relay's peer, and reports the results to the relay's actor.</summary>
 internal sealed class RelayOutput : IRelayOutput
 {
-    /// <summary>How many messages the peer may have to publish before clients have to wait.</summary>
+    /// <summary>The number of pending publications at which back-pressure on clients begins.</summary>
     private const int MaxUnanswered = 512;
 
     private readonly HyperTokenPeer _peer;
@@ -23,7 +23,7 @@ internal sealed class RelayOutput : IRelayOutput
     /// <summary>Whether the peer is behind, so that clients should send nothing more for now.</summary>
     public bool IsBehind => Volatile.Read(ref _unanswered) >= MaxUnanswered;
 
-    /// <summary>Publishes a message. The relay's actor hears of it again only if it fails.</summary>
+    /// <summary>Publishes a message. The relay's actor is notified only of a failure.</summary>
     public void Publish(string type, ReadOnlyMemory<byte> payload, string? clientId)
     {
         Interlocked.Increment(ref _unanswered);
@@ -42,7 +42,7 @@ internal sealed class RelayOutput : IRelayOutput
         return true;
     }
 
-    /// <summary>Counts an answer of the peer, on any thread. It wakes the relay's actor only if clients may be waiting for this answer.</summary>
+    /// <summary>Counts a completed publication, on any thread. Wakes the relay's actor only when the back-pressure ends.</summary>
     private void Answered()
     {
         if (Interlocked.Decrement(ref _unanswered) == MaxUnanswered - 1)
@@ -82,7 +82,7 @@ internal sealed class RelayOutput : IRelayOutput
         }
         catch (Exception failure) when (failure is PeerUnavailableException or AskTimeoutException)
         {
-            // The lookup counts as one that found nobody.
+            // Treat a failed lookup as an empty result.
         }
 
         _relay.Tell(new Found(target, closest), ActorRefs.NoSender);
@@ -118,7 +118,7 @@ internal sealed class RelayOutput : IRelayOutput
         }
     }
 
-    /// <summary>The peer was behind, and has room again.</summary>
+    /// <summary>The peer's publishing backlog has dropped below the limit.</summary>
     internal sealed class CaughtUp : IInternalMessage
     {
         public static readonly CaughtUp Instance = new();

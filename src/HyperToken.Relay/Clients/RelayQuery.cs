@@ -2,7 +2,7 @@ using HyperToken.Inspection;
 
 namespace HyperToken.Relay.Clients;
 
-/// <summary>Lets an admin endpoint answer questions about a relay.</summary>
+/// <summary>Serves the admin endpoint's queries about a relay.</summary>
 public sealed class RelayQuery : IInspectionQuery
 {
     private readonly ClientRelay _relay;
@@ -14,13 +14,13 @@ public sealed class RelayQuery : IInspectionQuery
     public string Name => "relay";
 
     /// <inheritdoc />
-    public string Does => "its clients, the other relays, and what was counted of messages and connections; with 'clients', the busiest of these";
+    public string Does => "its clients, the other relays, and the counters of messages and connections; with 'clients', the busiest clients";
 
     /// <inheritdoc />
     public async Task<object> AnswerAsync(string argument, CancellationToken stop) => argument switch
     {
         "" => RelayView.Of(_relay),
         "clients" => await _relay.ListClientsAsync().ConfigureAwait(false),
-        _ => throw new InspectionException($"'{Name}' takes nothing more but 'clients', and '{argument}' was given."),
+        _ => throw new InspectionException($"'{Name}' accepts only the argument 'clients', but '{argument}' was given."),
     };
 }

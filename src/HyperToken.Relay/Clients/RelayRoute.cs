@@ -24,7 +24,9 @@ public static class RelayRoute
         return routes.Map(pattern, context => relay.Endpoint.AnswerAsync(context, isInline: false));
     }
 
-    /// <summary>Serves the client module below a path. The application's own routes come first, so that none of them changes its meaning.</summary>
+    /// <summary>
+    /// Serves the client module below a path. The application's own routes take precedence, so these files never shadow them.
+    /// </summary>
     private static void MapFiles(IEndpointRouteBuilder routes, string pattern)
     {
         if (RoutePatternFactory.Parse(pattern).Parameters.Count > 0)

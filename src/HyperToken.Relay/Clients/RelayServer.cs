@@ -25,7 +25,7 @@ public sealed class RelayServer : IAsyncDisposable
 
     private RelayServer(CertificateFiles? certificate) => _certificate = certificate;
 
-    /// <summary>The address and port on which it listens, also if the system has chosen the port.</summary>
+    /// <summary>The address and port on which the server listens, including a port that the system has chosen.</summary>
     public IPEndPoint Endpoint => _server.Endpoint;
 
     /// <summary>The relay, once it has started.</summary>
@@ -45,11 +45,12 @@ public sealed class RelayServer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Returns an address at which others accept this server's certificate. If the certificate is not for the given host, the host is replaced by the
-    /// certificate's only name, or by the one that begins with this machine's name. Without such a name, or without TLS, the address stays as it is.
+    /// Returns an address that matches this server's certificate. If the certificate does not cover the given host, the host is replaced by
+    /// the certificate's only name, or by the name that begins with this machine's name. Without such a name, or without TLS, the address
+    /// is unchanged.
     /// </summary>
     /// <param name="address">An address of this server, such as <c>wss://10.0.0.5:3000/overlay</c>.</param>
-    /// <exception cref="UriFormatException">The text is no address.</exception>
+    /// <exception cref="UriFormatException">The address is not a valid URI.</exception>
     public string CertifiedAddress(string address) =>
         _certificate?.Certificate is { } certificate && !CertificateCheck.Holds(certificate, new Uri(address))
         && CertificateCheck.OwnHost(certificate, Environment.MachineName) is { } host
@@ -94,8 +95,8 @@ public sealed class RelayServer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Ends when the peer has joined and has heard the other relays, or after three heartbeats. A client's welcome names them, and some
-    /// clients read no later news: they would know no way out when this relay stops.
+    /// Completes when the peer has joined and discovered the other relays, or after three heartbeats. Some clients learn of other relays
+    /// only from their welcome. If they were admitted earlier, they could not fail over when this relay stops.
     /// </summary>
     private static async Task HearOtherRelaysAsync(HyperTokenPeer peer, ClientRelay relay, TimeSpan heartbeat)
     {

@@ -10,12 +10,14 @@ namespace HyperToken.Relay.Clients;
 /// <param name="Clients">How many clients the relay has.</param>
 /// <param name="Relays">How many other relays its network has.</param>
 /// <param name="RemoteClients">How many clients the other relays have.</param>
-/// <param name="Counters">What the relay has counted since it started, by the names of its instruments. Counts with reasons have one entry for each.</param>
+/// <param name="Counters">
+/// The relay's counters since its start, by instrument name. A counter with reasons has one entry per reason.
+/// </param>
 public sealed record RelayView(string Id, int Clients, int Relays, int RemoteClients, IReadOnlyDictionary<string, long> Counters)
 {
     private const string Prefix = "hypertoken.relay.";
 
-    /// <summary>How the relay's clients reach each other, as far as they use <c>hypertoken.js</c>.</summary>
+    /// <summary>How the relay's clients that use <c>hypertoken.js</c> reach each other.</summary>
     public PathsView Paths { get; init; } = new(0, 0, 0, RoundTripMs: null);
 
     internal static RelayView Of(ClientRelay relay) => new(
@@ -30,7 +32,7 @@ public sealed record RelayView(string Id, int Clients, int Relays, int RemoteCli
         Paths = PathsView.Of(relay.Report.Paths),
     };
 
-    /// <summary>Names a counter as other answers do, such as <c>clientClosedTooSlow</c>.</summary>
+    /// <summary>Names a counter in the style of the other admin responses, such as <c>clientClosedTooSlow</c>.</summary>
     private static string NameOf(string instrument, string? reason)
     {
         var words = $"{instrument[Prefix.Length..]}.{reason}".Split('.', '_').Where(word => word.Length > 0);
@@ -38,7 +40,7 @@ public sealed record RelayView(string Id, int Clients, int Relays, int RemoteCli
     }
 }
 
-/// <summary>Tells how many clients of a relay reach others in which way. Each counts once, for the best way that it has.</summary>
+/// <summary>Counts a relay's clients by the path on which they reach other clients. Each client counts once, under its best path.</summary>
 /// <param name="Direct">How many reach others directly.</param>
 /// <param name="Turn">How many reach others through a TURN server at best.</param>
 /// <param name="Relay">How many reach others through relays only.</param>

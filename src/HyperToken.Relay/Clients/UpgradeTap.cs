@@ -3,8 +3,8 @@ using Microsoft.AspNetCore.Http.Features;
 namespace HyperToken.Relay.Clients;
 
 /// <summary>
-/// Lets the relay use the framework's WebSocket handshake and still keep the connection for itself: the framework's WebSocket gets a stream of the
-/// relay instead. HTTP/2 upgrades a connection in another way, which works the same here.
+/// Intercepts the framework's WebSocket handshake, so that the relay keeps the raw connection and the framework's WebSocket gets a wrapper
+/// stream. Supports both the HTTP/1.1 upgrade and HTTP/2 extended CONNECT.
 /// </summary>
 internal sealed class UpgradeTap : IHttpUpgradeFeature, IHttpExtendedConnectFeature
 {

@@ -2,7 +2,7 @@ using System.Net;
 
 namespace HyperToken.Relay.Overlay;
 
-/// <summary>Counts open connections, in all and for each IP address, and refuses those beyond the limits. Any thread may use it.</summary>
+/// <summary>Counts open connections, in total and per IP address, and refuses those beyond the limits. Instances are thread-safe.</summary>
 internal sealed class ConnectionCount
 {
     private readonly Lock _lock = new();
@@ -32,7 +32,7 @@ internal sealed class ConnectionCount
         }
     }
 
-    /// <summary>Counts a new connection, if there is room for it.</summary>
+    /// <summary>Counts a new connection, if the limits allow it.</summary>
     public Verdict Enter(IPAddress address, int most, int mostPerAddress)
     {
         lock (_lock)

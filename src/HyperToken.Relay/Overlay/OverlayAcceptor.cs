@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace HyperToken.Relay.Overlay;
 
-/// <summary>Accepts connections for a peer that starts later: it can only start once the port is known, which belongs to its address.</summary>
+/// <summary>Accepts connections for a peer that starts after the server, because the peer's address includes the bound port.</summary>
 internal sealed class OverlayAcceptor
 {
     private readonly OverlayListenerSettings? _settings;

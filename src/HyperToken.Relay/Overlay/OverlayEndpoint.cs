@@ -31,14 +31,16 @@ internal sealed class OverlayEndpoint
     /// <summary>The limits for the next connections.</summary>
     public OverlayListenerSettings Settings { get; set; }
 
-    /// <summary>Whether a request comes from a peer: to <see cref="OverlayListener.Path"/>, or to where a proxy has sent it instead.</summary>
+    /// <summary>
+    /// Whether a request is for this endpoint: by <see cref="OverlayListener.Path"/>, or by subprotocol if a proxy has rewritten the path.
+    /// </summary>
     public static bool IsAskedFor(HttpContext context) => context.Request.Path == OverlayListener.Path || IsPeer(context);
 
-    /// <summary>Whether a request comes from a peer that says so. Those of earlier versions do not.</summary>
+    /// <summary>Whether a request offers the peers' subprotocol. Peers of earlier versions do not offer it.</summary>
     public static bool IsPeer(HttpContext context) =>
         context.WebSockets.IsWebSocketRequest && context.WebSockets.WebSocketRequestedProtocols.Contains(WebSocketDialler.Protocol);
 
-    /// <summary>Answers a request. The task ends when the WebSocket that the request opened has closed.</summary>
+    /// <summary>Handles a request. The task completes when the request's WebSocket has closed.</summary>
     public async Task AnswerAsync(HttpContext context)
     {
         if (!context.WebSockets.IsWebSocketRequest)
@@ -87,7 +89,7 @@ internal sealed class OverlayEndpoint
                 _handshakes.Leave(IPAddress.None);
             }
 
-            // The server closes the connection when this ends.
+            // The server closes the connection when this method returns.
             if (greeted is not null)
                 await hold(greeted).ConfigureAwait(false);
 
@@ -142,6 +144,6 @@ internal sealed class OverlayEndpoint
 
     /// <summary>A connection after its handshake, whether that has succeeded or not.</summary>
     /// <param name="Socket">The channel on the server's connection.</param>
-    /// <param name="Channel">The channel of the link, which may be TLS inside the other.</param>
+    /// <param name="Channel">The link's channel, which may be TLS on top of <paramref name="Socket"/>.</param>
     private sealed record Greeted(SocketChannel Socket, IByteChannel Channel);
 }

@@ -17,7 +17,7 @@ public sealed class OverlayListener : IAsyncDisposable
 
     private OverlayListener(EdgeServer server, OverlayAcceptor served) => (_server, _acceptor) = (server, served);
 
-    /// <summary>The address and port on which it listens, also if the system has chosen the port.</summary>
+    /// <summary>The address and port on which the server listens, including a port that the system has chosen.</summary>
     public IPEndPoint Endpoint => _server.Endpoint;
 
     /// <summary>Opens the port. It refuses connections until <see cref="Serve"/> names the peer.</summary>
@@ -54,6 +54,6 @@ public sealed class OverlayListener : IAsyncDisposable
     /// <summary>Closes the port and every connection.</summary>
     public ValueTask DisposeAsync() => _server.DisposeAsync();
 
-    /// <summary>Has these limits count for the next connections.</summary>
+    /// <summary>Applies new limits to future connections.</summary>
     internal void Reload(OverlayListenerSettings settings) => _acceptor.Reload(settings);
 }

@@ -16,10 +16,12 @@ public sealed record OverlayListenerSettings
     /// <summary>How many connections may be open at once from one IP address, 1 or more. Further peers are refused with 429.</summary>
     public int MaxConnectionsPerAddress { get; init; } = 64;
 
-    /// <summary>How many peers may be proving their ids at once, 1 or more. Further peers are refused with 503.</summary>
+    /// <summary>How many handshakes may be in progress at once, 1 or more. Further peers are refused with 503.</summary>
     public int MaxHandshakes { get; init; } = 128;
 
-    /// <summary>The proxies in front of the peer. Who comes through them counts by the address that they name in <c>X-Forwarded-For</c>.</summary>
+    /// <summary>
+    /// The proxies in front of the peer. For connections through them, limits apply to the address in <c>X-Forwarded-For</c>.
+    /// </summary>
     public IReadOnlyList<IPNetwork> TrustedProxies { get; init; } = [];
 
     /// <summary>Reads the settings from a configuration. Settings that it leaves out have their defaults.</summary>

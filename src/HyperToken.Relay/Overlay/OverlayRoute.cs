@@ -7,8 +7,8 @@ namespace HyperToken.Relay.Overlay;
 public static class OverlayRoute
 {
     /// <summary>
-    /// Accepts links to a peer at <see cref="OverlayListener.Path"/>. The application must call <c>UseWebSockets</c>. When it stops, the peer says goodbye
-    /// to the neighbours that came this way, and runs on.
+    /// Accepts links to a peer at <see cref="OverlayListener.Path"/>. The application must call <c>UseWebSockets</c>. When the application
+    /// stops, the peer closes these links gracefully and keeps running.
     /// </summary>
     /// <param name="routes">The application.</param>
     /// <param name="peer">The peer.</param>

@@ -6,19 +6,19 @@ using Microsoft.AspNetCore.Connections.Features;
 
 namespace HyperToken.Relay.Overlay;
 
-/// <summary>Takes the TLS connections of peers out of a web server's port. Their first bytes tell them from HTTP and HTTPS.</summary>
-/// <param name="peers">Gets those connections.</param>
-/// <param name="web">Gets all others, with their first bytes unread.</param>
+/// <summary>Separates peers' TLS connections from HTTP and HTTPS on a shared port, by inspecting their first bytes.</summary>
+/// <param name="peers">Handles the connections of peers.</param>
+/// <param name="web">Handles all other connections, with their first bytes unread.</param>
 /// <param name="patience">How long a connection may take to send its first bytes.</param>
 internal sealed class PeerTlsFilter(ConnectionDelegate peers, ConnectionDelegate web, TimeSpan patience)
 {
     private const byte HandshakeRecord = 22;
     private const int RecordHeaderBytes = 5;
 
-    /// <summary>A peer's hello is far shorter, also with keys against quantum computers.</summary>
+    /// <summary>A peer's ClientHello is far shorter, even with post-quantum key shares.</summary>
     private const int MaxHelloBytes = 8 << 10;
 
-    /// <summary>The peers' entry in the list of ALPN: its length, and its name.</summary>
+    /// <summary>The peers' entry in the ALPN list: the length, then the protocol name.</summary>
     private static readonly byte[] Protocol = [(byte)TlsHandshake.Protocol.Protocol.Length, .. TlsHandshake.Protocol.Protocol.Span];
 
     public async Task OnConnectionAsync(ConnectionContext connection)

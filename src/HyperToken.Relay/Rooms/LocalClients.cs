@@ -31,7 +31,7 @@ internal sealed class LocalClients(RelayComponent relay, RelayOutput output)
         }
     }
 
-    /// <summary>Lets callers go on once the peer has caught up with what the relay wants it to publish.</summary>
+    /// <summary>Resumes blocked senders once the peer has worked off its publishing backlog.</summary>
     public void GoOn()
     {
         while (!output.IsBehind && _heldUp.TryDequeue(out var handled))

@@ -6,7 +6,9 @@ using HyperToken.Relay.Clients;
 
 namespace HyperToken.Relay.Rooms;
 
-/// <summary>Connects server code to the relay in its process, as a WebSocket connects a page. It ends if too much waits in it.</summary>
+/// <summary>
+/// Connects server code to the relay in its process, as a WebSocket connects a page. The connection ends if its queue overflows.
+/// </summary>
 internal sealed class LocalConnection : IClientPort, IClientTraits
 {
     private const int MessageCost = 64;
@@ -29,7 +31,7 @@ internal sealed class LocalConnection : IClientPort, IClientTraits
 
     public void Send(ReadOnlyMemory<byte> message, MessageFormat format, Urgency urgency)
     {
-        // While less than the limit waits, a message of any length may follow.
+        // While the queue is below its limit, it accepts a message of any length.
         if (Interlocked.Add(ref _bytes, message.Length + MessageCost) - message.Length <= _relay.Memory.Settings.QueueBytes)
             _inbox.Writer.TryWrite(message);
         else if (_inbox.Writer.TryComplete())
@@ -47,7 +49,7 @@ internal sealed class LocalConnection : IClientPort, IClientTraits
     }
 
     /// <summary>
-    /// Gives the relay a message. The task ends when the relay has handled it and has room for more, or the connection ends.
+    /// Submits a message to the relay. The task completes when the relay has handled it and can accept more, or when the connection ends.
     /// </summary>
     public Task SayAsync(ReadOnlyMemory<byte> json)
     {
@@ -59,7 +61,7 @@ internal sealed class LocalConnection : IClientPort, IClientTraits
         return Task.WhenAny(handled.Task, _ended.Task);
     }
 
-    /// <summary>Tells the relay that this connection is over. Without a goodbye, its member is expected back.</summary>
+    /// <summary>Closes the connection. Unless the close is graceful, the relay expects the member to reconnect.</summary>
     public void Close(bool isGoodbye)
     {
         if (!_ended.Task.IsCompleted)

@@ -11,8 +11,8 @@ public static class RoomExtensions
     public static Task<ServerRoom> JoinRoomAsync(this HyperTokenPeer peer, string room) => JoinRoomAsync(peer, room, new RoomOptions());
 
     /// <summary>
-    /// Enters a room, or opens it. The task ends when the member has the room's state. A peer without a relay gets one that takes no
-    /// clients, and then keeps a copy of all rooms of the network, like any relay.
+    /// Enters a room, and creates it if necessary. The task completes when the member has the room's state. If the peer has no relay, this
+    /// starts one that accepts no clients. Like any relay, it keeps a copy of all rooms of the network.
     /// </summary>
     /// <param name="peer">A peer of the relays' network.</param>
     /// <param name="room">The name of the room, as pages give it.</param>

@@ -9,8 +9,8 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Relay.Rooms;
 
 /// <summary>
-/// Stores the state that outlives its room, in a file for each room. A file is replaced as a whole, so a crash leaves the old one or
-/// the new. It holds <see cref="Magic"/>, the SHA-256 of the rest, and a <c>RoomWrites</c> of <c>relay.proto</c>.
+/// Stores retained room state, in one file per room. Files are replaced atomically, so a crash leaves either the old or the new version. A
+/// file holds <see cref="Magic"/>, the SHA-256 of the rest, and a <c>RoomWrites</c> of <c>relay.proto</c>.
 /// </summary>
 internal sealed class RoomFolder(string path, RoomList rooms, RoomCopies stored, ILoggingAdapter log)
 {
@@ -21,7 +21,7 @@ internal sealed class RoomFolder(string path, RoomList rooms, RoomCopies stored,
 
     private static ReadOnlySpan<byte> Magic => "hypertoken-room 1\n"u8;
 
-    /// <summary>Makes the folder if it is missing. Only its owner may read it, because a room's code lets anybody in.</summary>
+    /// <summary>Creates the folder if it is missing. Only its owner may read it, because a room's code grants access to the room.</summary>
     public static void Prepare(string path)
     {
         if (OperatingSystem.IsWindows())
@@ -31,7 +31,7 @@ internal sealed class RoomFolder(string path, RoomList rooms, RoomCopies stored,
     }
 
     /// <summary>
-    /// Gives the relay the stored rooms. Their time begins anew, because no clock can tell for how long the relay was down.
+    /// Restores the stored rooms. Their retention time restarts, because no clock reliably tells how long the relay was down.
     /// </summary>
     public void Load(Instant now)
     {
@@ -50,7 +50,7 @@ internal sealed class RoomFolder(string path, RoomList rooms, RoomCopies stored,
         rooms.Unsaved = [];
     }
 
-    /// <summary>Begins to store what has changed, unless the last changes are still being stored.</summary>
+    /// <summary>Starts to save the changed rooms, unless a save is in progress.</summary>
     public void SaveSoon(Instant now)
     {
         if (!_saving.IsCompleted)
@@ -121,7 +121,7 @@ internal sealed class RoomFolder(string path, RoomList rooms, RoomCopies stored,
         }
     }
 
-    /// <returns>The rooms that have to be tried again.</returns>
+    /// <returns>The codes of the rooms to retry.</returns>
     private string[] Save((string Code, RoomWrites? Copy)[] copies)
     {
         var failed = new List<string>();

@@ -8,12 +8,12 @@ using Microsoft.AspNetCore.Http;
 namespace HyperToken.Relay.Rooms;
 
 /// <summary>
-/// Asks the application about one client. It runs where that client's messages are read, so a slow answer holds up nobody else, and
-/// the client's messages stay in order.
+/// Calls the application's authorization callback for one client. It runs in that client's read loop, so a slow callback delays no other
+/// client, and the client's messages stay in order.
 /// </summary>
 internal sealed class RoomGuard(RelayMemory memory, HttpContext http, Func<RoomAccessRequest, ValueTask<RoomAccess>> authorize)
 {
-    /// <summary>Pages wait 10 seconds for a room.</summary>
+    /// <summary>Shorter than the 10 seconds that pages wait for a room.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(8);
 
     /// <summary>The id that members see, or empty if the client is anonymous.</summary>
@@ -24,7 +24,7 @@ internal sealed class RoomGuard(RelayMemory memory, HttpContext http, Func<RoomA
     /// <summary>Asks what the client may do outside rooms.</summary>
     public Task<RoomPermit> AskAboutLobbyAsync() => AskAsync(new RoomAccessRequest(http, code: null));
 
-    /// <summary>Adds the application's answer to a request for a room. Other messages stay as they are.</summary>
+    /// <summary>Attaches the application's decision to a room request. Returns other messages unchanged.</summary>
     public async ValueTask<ClientMessage> CheckAsync(ClientMessage message)
     {
         var isNew = message.Type == "room:create";
@@ -54,7 +54,7 @@ internal sealed class RoomGuard(RelayMemory memory, HttpContext http, Func<RoomA
         {
             var level = http.RequestAborted.IsCancellationRequested ? LogLevel.DebugLevel : LogLevel.WarningLevel;
             Logging.GetLogger(memory.Peer.Extension.System, typeof(RoomGuard))
-                .Log(level, failure, "A client is refused, because the application has not decided what it may do");
+                .Log(level, failure, "A client is refused, because its authorization failed with an error or timed out");
             return new RoomPermit(request.Code, MayEnter: false, MayPublish: false, MayWrite: false);
         }
     }

@@ -6,25 +6,29 @@ namespace HyperToken.Relay.Rooms;
 /// <summary>How server code takes part in a room.</summary>
 public sealed record RoomOptions
 {
-    /// <summary>Whether the name is a page's <c>exactRoom</c>, in which case counts. Otherwise it is a page's <c>room</c>.</summary>
+    /// <summary>
+    /// Whether the name is case-sensitive, like a page's <c>exactRoom</c>. Otherwise it is treated like a page's <c>room</c>.
+    /// </summary>
     public bool IsExact { get; init; }
 
     /// <summary>This member's profile, as pages get it with <c>joined</c>: at most 16,384 characters of JSON.</summary>
     public object? Me { get; init; }
 
-    /// <summary>The user that pages see, at most 256 characters. Give it one that no real user has, so that pages can trust it.</summary>
+    /// <summary>
+    /// The user id that pages see, at most 256 characters. Choose an id that no real user has, so that pages can trust it.
+    /// </summary>
     public string? User { get; init; }
 
-    /// <summary>Whether this member gets the list of the others. Without it, it knows only their number.</summary>
+    /// <summary>Whether this member receives the member list. Otherwise it knows only the member count.</summary>
     public bool HasMemberList { get; init; } = true;
 
     /// <summary>For how long the room's state outlives its last member.</summary>
     public TimeSpan KeepState { get; init; }
 
-    /// <summary>Gets the events, one after the other. If it throws, that is logged, and it gets the next.</summary>
+    /// <summary>Handles the events, one at a time. An exception is logged, and handling continues with the next event.</summary>
     public Func<RoomEvent, Task>? Handler { get; init; }
 
-    /// <summary>An actor that is told the events.</summary>
+    /// <summary>An actor that receives the events.</summary>
     public IActorRef? Receiver { get; init; }
 
     /// <summary>Converts payloads, values and <see cref="Me"/>. By default, the names of properties are in camel case.</summary>

@@ -10,9 +10,9 @@ using HyperToken.Relay.Clients;
 namespace HyperToken.Relay.Rooms;
 
 /// <summary>
-/// Runs the <see cref="RoomClient"/> of a <see cref="ServerRoom"/>: it connects it to the peer's relay, again whenever that is needed,
-/// and hands its events to the application. While the handler is behind, the relay's messages wait. If too many do, the connection
-/// ends, and the next one gets the rest from the relay's history, as a slow page does.
+/// Runs the <see cref="RoomClient"/> of a <see cref="ServerRoom"/>. It connects and reconnects the client to the peer's relay, and
+/// dispatches events to the application. While the handler is behind, the relay's messages queue up. If the queue overflows, the session
+/// reconnects and catches up from the relay's history, as a slow page does.
 /// </summary>
 internal sealed class RoomSession : IRoomClientOutput
 {
@@ -62,7 +62,7 @@ internal sealed class RoomSession : IRoomClientOutput
             return read(_client);
     }
 
-    /// <summary>Has the client say something, in the order of the calls. Without a connection, the task waits for the next.</summary>
+    /// <summary>Runs a send operation on the client, in call order. While disconnected, the task waits for the reconnection.</summary>
     public async Task SayAsync(Action<RoomClient, PeerClock> say)
     {
         Task said;
@@ -72,7 +72,7 @@ internal sealed class RoomSession : IRoomClientOutput
             if (!_ended.Task.IsCompleted)
                 say(_client, _clock);
 
-            // A handler that waited for the next connection would keep that from coming.
+            // Do not wait for a reconnection while the handler is behind: reconnecting waits for the handler, so that could deadlock.
             said = _client.IsInside || _caughtUp is not null ? _lastSaid : (_inside ??= NewSignal()).Task;
         }
 
@@ -95,7 +95,7 @@ internal sealed class RoomSession : IRoomClientOutput
 
     void IRoomClientOutput.Failed(string reason)
     {
-        _log.Warning("The relay has refused what server code said in a room: {Reason}", reason);
+        _log.Warning("The relay has refused a request of server code in a room: {Reason}", reason);
         Tell(() => new RoomEvent.Failed(_room, reason));
     }
 
@@ -154,7 +154,7 @@ internal sealed class RoomSession : IRoomClientOutput
             return _ended.Task.IsCompleted ? null : _connection = new LocalConnection(relay, _options.User ?? "");
     }
 
-    /// <returns>Ends when the handler has room for more.</returns>
+    /// <returns>A task that completes when the event queue has capacity again.</returns>
     private Task Receive(ReadOnlyMemory<byte> message)
     {
         lock (_lock)

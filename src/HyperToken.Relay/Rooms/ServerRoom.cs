@@ -4,9 +4,9 @@ using HyperToken.Overlay.Relaying;
 namespace HyperToken.Relay.Rooms;
 
 /// <summary>
-/// A room as server code has it: a member like a page, which hears the room, broadcasts, and reads and writes its state. It may do
-/// everything, and never is the host. Instances are thread-safe.
-/// Get one from <see cref="RoomExtensions.JoinRoomAsync(HyperTokenPeer, string)"/>.
+/// Server code's membership in a room. Like a page, it receives messages, broadcasts, and reads and writes the state. It has all
+/// permissions, and is never the host. Instances are thread-safe. Get one from
+/// <see cref="RoomExtensions.JoinRoomAsync(HyperTokenPeer, string)"/>.
 /// </summary>
 public sealed class ServerRoom : IAsyncDisposable
 {
@@ -21,7 +21,7 @@ public sealed class ServerRoom : IAsyncDisposable
         _session = new RoomSession(this, peer, wish, options);
     }
 
-    /// <summary>The code of the room, as pages have it in <c>room</c>.</summary>
+    /// <summary>The room's code, which pages see as <c>room</c>.</summary>
     public string Code { get; }
 
     /// <summary>The id by which pages know this member.</summary>
@@ -30,20 +30,20 @@ public sealed class ServerRoom : IAsyncDisposable
     /// <summary>The number of clients in the room, this one included.</summary>
     public int MemberCount => _session.Read(client => client.View.Size);
 
-    /// <summary>A copy of the list of the others.</summary>
+    /// <summary>A snapshot of the other clients in the room.</summary>
     public IReadOnlyList<RoomPeer> Peers => _session.Read(client => client.View.Peers.Values.Select(RoomSession.PeerOf).ToArray());
 
     /// <summary>A copy of the whole state.</summary>
     public IReadOnlyDictionary<string, JsonElement> State => _session.Read(client => client.View.State.Entries
         .Where(entry => entry.Value.Length > 0).ToDictionary(entry => entry.Key, entry => RoomSession.Parse(entry.Value)));
 
-    /// <summary>Ends when this member has left. It fails if the peer has stopped, or the relay has not let the member back in.</summary>
+    /// <summary>Completes when this member has left. It fails if the peer has stopped, or the relay has refused a reconnection.</summary>
     public Task Completion => _session.Completion;
 
     internal RoomSession Session => _session;
 
     /// <summary>Returns the value of a key of the state, or the default if it has none.</summary>
-    /// <exception cref="JsonException">The value is no <typeparamref name="T"/>. Pages can write anything.</exception>
+    /// <exception cref="JsonException">The value is not a <typeparamref name="T"/>. Pages can write anything.</exception>
     public T? Get<T>(string key)
     {
         ArgumentNullException.ThrowIfNull(key);
@@ -52,15 +52,18 @@ public sealed class ServerRoom : IAsyncDisposable
             : default;
     }
 
-    /// <summary>Changes a key of the state. The last writer wins. The task ends when the relay has the change.</summary>
+    /// <summary>Changes a key of the state. The last writer wins. The task completes when the relay has the change.</summary>
     /// <exception cref="ArgumentException">The state would have more than 262,144 characters of JSON.</exception>
     public Task SetAsync<T>(string key, T value) => WriteAsync(key, JsonSerializer.Serialize(value, _json));
 
     /// <summary>Deletes a key of the state.</summary>
     public Task DeleteAsync(string key) => WriteAsync(key, "");
 
-    /// <summary>Tells all others in the room, once and in order. The task ends when the relay has the message, and room for more.</summary>
-    /// <exception cref="ArgumentException">The type has a meaning for relays, or the payload has more than 5 MiB.</exception>
+    /// <summary>
+    /// Sends a message to all other clients in the room, once and in order. The task completes when the relay has the message and can
+    /// accept more.
+    /// </summary>
+    /// <exception cref="ArgumentException">The type is reserved for relays, or the payload exceeds 5 MiB.</exception>
     public Task BroadcastAsync<T>(string type, T payload)
     {
         ArgumentNullException.ThrowIfNull(type);
@@ -71,7 +74,9 @@ public sealed class ServerRoom : IAsyncDisposable
         return _session.SayAsync((client, clock) => client.Broadcast(type, json, clock.Now));
     }
 
-    /// <summary>Tells one client. Nothing says whether it has arrived, and it is lost if that client's relay dies meanwhile.</summary>
+    /// <summary>
+    /// Sends a message to one client, without an acknowledgement. The message is lost if that client's relay dies meanwhile.
+    /// </summary>
     /// <exception cref="ArgumentException">The payload has more than 5 MiB.</exception>
     public Task SendAsync<T>(string id, string type, T payload)
     {
@@ -81,7 +86,7 @@ public sealed class ServerRoom : IAsyncDisposable
         return _session.SayAsync((client, _) => client.SendTo(id, type, json));
     }
 
-    /// <summary>Leaves the room. An event that is being handled may still end afterwards.</summary>
+    /// <summary>Leaves the room. It does not wait for a running handler.</summary>
     public ValueTask DisposeAsync()
     {
         _session.Leave();

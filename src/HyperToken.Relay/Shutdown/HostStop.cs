@@ -4,7 +4,9 @@ using Microsoft.Extensions.Hosting;
 
 namespace HyperToken.Relay;
 
-/// <summary>Tells open connections that the web server they run on is about to stop. It waits for them, by default for 30 seconds.</summary>
+/// <summary>
+/// Signals open connections that their web server is about to stop. The server waits for them, by default for 30 seconds.
+/// </summary>
 internal static class HostStop
 {
     /// <summary>Cancelled when the web server that took this request begins to stop.</summary>

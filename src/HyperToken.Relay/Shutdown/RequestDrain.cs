@@ -8,14 +8,14 @@ using Microsoft.Extensions.Options;
 namespace HyperToken.Relay;
 
 /// <summary>
-/// Has a web application answer its last requests before its peers leave. Akka.NET handles SIGTERM before the host hears of it, and middleware comes too
-/// late to switch that off. So the shutdown of the actor system stops the web server, and waits for it.
+/// Lets a web application finish its requests before its peers leave. Akka.NET handles SIGTERM before the host does, and middleware is
+/// configured too late to disable that. So the actor system's shutdown stops the web server, and waits for it.
 /// </summary>
 internal static class RequestDrain
 {
-    /// <summary>Arranges that once the application has started.</summary>
+    /// <summary>Registers the shutdown task once the application has started.</summary>
     /// <param name="services">The application's services.</param>
-    /// <param name="system">The actor system; null for the one among the services.</param>
+    /// <param name="system">The actor system; null to resolve it from the services.</param>
     public static void Arrange(IServiceProvider services, ActorSystem? system)
     {
         if (services.GetService<IHostApplicationLifetime>() is not { } host)
@@ -46,7 +46,7 @@ internal static class RequestDrain
         using var late = new CancellationTokenSource(services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout);
         host.StopApplication();
 
-        // The host stops the server, too. Both calls end with the last request.
+        // The host stops the server too. Both calls complete when the last request has finished.
         await server.StopAsync(late.Token).ConfigureAwait(false);
     }
 }

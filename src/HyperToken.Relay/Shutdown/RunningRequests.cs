@@ -9,12 +9,12 @@ using Microsoft.Extensions.Options;
 namespace HyperToken.Relay;
 
 /// <summary>
-/// Counts the requests of a web application, so that links to peers stay open for what the last requests publish. It reads the metrics of ASP.NET Core,
-/// because a route sees no other requests, and middleware does not see those that are answered before it.
+/// Counts a web application's active requests, so that links to peers stay open while the last requests publish. It reads ASP.NET Core's
+/// metrics, because a route sees only its own requests, and middleware misses those that earlier middleware answers.
 /// </summary>
 internal sealed class RunningRequests
 {
-    /// <summary>The rest of the host's shutdown timeout is for the goodbyes.</summary>
+    /// <summary>The rest of the host's shutdown time-out is for closing the links gracefully.</summary>
     private const double ShareOfTimeout = 0.9;
 
     private static readonly ConditionalWeakTable<IHostApplicationLifetime, RunningRequests> OfHost = [];
@@ -40,7 +40,7 @@ internal sealed class RunningRequests
         listener.Start();
     }
 
-    /// <summary>Waits until a stopping application has no requests but those that wait here.</summary>
+    /// <summary>Waits until the only active requests of a stopping application are those waiting in this method.</summary>
     /// <param name="context">The request that holds a link.</param>
     /// <param name="linkEnded">Ends the wait early.</param>
     public static async Task WaitForOthersAsync(HttpContext context, Task linkEnded)

@@ -2,7 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace HyperToken.Relay;
 
-/// <summary>Checks the dates and names of a server's own certificate, as those who connect will.</summary>
+/// <summary>Validates the dates and names of a server's own certificate, as its clients will.</summary>
 internal static class CertificateCheck
 {
     /// <summary>Says what is wrong with the dates; null if the certificate is valid now.</summary>

@@ -9,8 +9,9 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Relay;
 
 /// <summary>
-/// Reads a server's certificate, and reads it again when the files have changed: certificates are renewed every few weeks, and a restart would cut off
-/// every client. It looks when somebody connects, once a second at most. While the files do not fit together, the last good certificate is served.
+/// Loads a server's certificate, and reloads it when the files change. Certificates are renewed every few weeks, and a restart would
+/// disconnect every client. New connections trigger the check, at most once a second. While the files do not match each other, the last
+/// good certificate is served.
 /// </summary>
 internal sealed class CertificateFiles : IDisposable
 {
@@ -40,7 +41,7 @@ internal sealed class CertificateFiles : IDisposable
     /// <summary>The certificate that is served.</summary>
     public X509Certificate2 Certificate => _options.ServerCertificateContext!.TargetCertificate;
 
-    /// <summary>What the next connection is encrypted with.</summary>
+    /// <summary>The TLS options for the next connection.</summary>
     public SslServerAuthenticationOptions Current
     {
         get
@@ -70,8 +71,8 @@ internal sealed class CertificateFiles : IDisposable
             return _lastDates ?? DatesOf(Current.ServerCertificateContext!.TargetCertificate);
     }
 
-    /// <summary>Warns, now and later, of whatever makes others refuse the certificate, and of renewed files that cannot be used.</summary>
-    /// <param name="address">The address that others are told.</param>
+    /// <summary>Warns, now and later, if clients would reject the certificate or if renewed files cannot be used.</summary>
+    /// <param name="address">The server's advertised address.</param>
     /// <param name="warn">Gets the warnings.</param>
     public void Watch(string address, Action<string> warn)
     {
@@ -88,7 +89,7 @@ internal sealed class CertificateFiles : IDisposable
         }
     }
 
-    /// <summary>Windows and macOS keep a certificate's key on disk until now.</summary>
+    /// <summary>Releases the certificates. Windows and macOS keep a certificate's key on disk until it is disposed.</summary>
     public void Dispose()
     {
         lock (_lock)
@@ -124,7 +125,7 @@ internal sealed class CertificateFiles : IDisposable
             _read = now;
             var renewed = Load();
 
-            // Handshakes may still use the certificate that is replaced now, but hardly the one before.
+            // Running handshakes may still use the current certificate, so dispose only its predecessor.
             _replaced?.Dispose();
             (_replaced, _options) = (Certificate, renewed);
             _remindAt = default;
