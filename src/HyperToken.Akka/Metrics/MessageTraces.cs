@@ -8,38 +8,40 @@ using HyperToken.Overlay.Topics;
 namespace HyperToken.Metrics;
 
 /// <summary>
-/// Traces broadcasts: a span where one is published, and one at each peer that it reaches. The id of the trace is that of the message, so the spans of all
-/// peers belong together although nothing travels with the message, and a sampler that goes by the trace's id chooses the same messages everywhere.
+/// Traces broadcasts, with one span at the publisher and one at each receiver. The message id serves as the trace id, so the spans form one
+/// trace without any propagated context. A sampler that decides by trace id picks the same messages on every peer.
 /// </summary>
-/// <remarks>An object of a topic carries its publisher's span instead, so that it belongs to the request that has made it.</remarks>
+/// <remarks>
+/// A topic message carries its publisher's trace context instead, so that it joins the trace of the request that published it.
+/// </remarks>
 internal static class MessageTraces
 {
     private static readonly ActivitySource Source = new(PeerMetrics.MeterName);
 
-    /// <summary>Whether anybody wants traces. Otherwise not even the id of a message is computed.</summary>
+    /// <summary>Whether any listener is attached. If not, callers need not even compute the message's id.</summary>
     public static bool AreWanted => Source.HasListeners();
 
-    /// <summary>The application of a peer has published a message.</summary>
+    /// <summary>Records the span for a published broadcast.</summary>
     public static void Published(in MessageId id, string type, string peer) => Add("publish", ActivityKind.Producer, id, type, peer, hops: 0);
 
-    /// <summary>A message has reached a peer.</summary>
+    /// <summary>Records the span for a received broadcast.</summary>
     public static void Received(EnvelopeBody body, int hops, string peer)
     {
         if (body.Target is null)
             Add("receive", ActivityKind.Consumer, body.Id, body.Type, peer, hops);
     }
 
-    /// <summary>Begins the span in which the caller publishes an object. Returns null if nobody wants it.</summary>
+    /// <summary>Begins the span in which the caller publishes an object. Returns null if no listener samples it.</summary>
     public static Activity? StartPublish(string topic, in PeerId peer) =>
         AreWanted ? Describe(Source.StartActivity("publish", ActivityKind.Producer), topic, peer) : null;
 
-    /// <summary>Begins the span in which this node hands an object to its subscribers. Returns null if nobody wants it.</summary>
+    /// <summary>Begins the span in which this node hands an object to its subscribers. Returns null if no listener samples it.</summary>
     public static Activity? StartReceive(TopicMessage message, in PeerId peer) =>
         AreWanted && ActivityContext.TryParse(message.TraceParent, traceState: null, isRemote: true, out var parent)
             ? Describe(Source.StartActivity("receive", ActivityKind.Consumer, parent), message.Topic, peer)
             : null;
 
-    /// <summary>Begins the span in which the application handles a message. Returns null if nobody wants it.</summary>
+    /// <summary>Begins the span in which the application handles a message. Returns null if no listener samples it.</summary>
     public static Activity? StartProcess(Confirmable message, SubscriptionKey subscription, in PeerId peer)
     {
         if (!AreWanted || message.Topic.Length == 0)
@@ -51,7 +53,7 @@ internal static class MessageTraces
             .SetTag(subscription.IsGroup ? "messaging.consumer.group.name" : "messaging.destination.subscription.name", name);
     }
 
-    /// <summary>Ends that span, and says why the attempt has failed if it has.</summary>
+    /// <summary>Ends a span from <see cref="StartProcess"/>, and records the error if the attempt failed.</summary>
     public static void EndProcess(Activity? span, Confirmable? message, Exception? failure)
     {
         if (span is null)
@@ -88,7 +90,7 @@ internal static class MessageTraces
         Span<byte> trace = stackalloc byte[MessageId.Size];
         id.Write(trace);
 
-        // No peer knows the id of another's span. All spans of a trace have the same parent, which is the message itself.
+        // No peer knows the id of another peer's span. All spans of a trace have the same parent, which is the message itself.
         Span<byte> parent = stackalloc byte[sizeof(ulong)];
         BinaryPrimitives.WriteUInt64BigEndian(parent, id.Low | 1);
         var message = new ActivityContext(ActivityTraceId.CreateFromBytes(trace), ActivitySpanId.CreateFromBytes(parent), ActivityTraceFlags.Recorded, isRemote: true);

@@ -5,9 +5,9 @@ using HyperToken.Peers;
 namespace HyperToken.Metrics;
 
 /// <summary>
-/// Measures a peer. Its figures appear as instruments of the meter <see cref="MeterName"/>, until this is disposed. An observation does not wait for the
-/// peer: it reads the latest report, and asks for a new one if that is older than a second. So the figures are as old as the previous observation. For
-/// current figures, call <see cref="RefreshAsync"/> first.
+/// Exposes a peer's metrics on the meter <see cref="MeterName"/> until disposed. An observation never waits for the peer: it reads the
+/// latest report, and requests a new report if that is more than a second old. The values are therefore as old as the previous observation.
+/// For current values, call <see cref="RefreshAsync"/> first.
 /// </summary>
 public sealed class PeerMetrics : IDisposable
 {
@@ -29,13 +29,12 @@ public sealed class PeerMetrics : IDisposable
         Name = peer.Id.ShortId;
     }
 
-    /// <summary>The peer.</summary>
     internal HyperTokenPeer Peer { get; }
 
     /// <summary>The value of <see cref="PeerTag"/>.</summary>
     internal string Name { get; }
 
-    /// <summary>When it last asked the peer, as a timestamp of <see cref="Stopwatch"/>.</summary>
+    /// <summary>The <see cref="Stopwatch"/> timestamp of the latest request for a report.</summary>
     internal long AskedAt => Volatile.Read(ref _asked);
 
     /// <summary>Starts measuring a peer.</summary>
@@ -48,7 +47,10 @@ public sealed class PeerMetrics : IDisposable
         return metrics;
     }
 
-    /// <summary>Asks the peer for a new report. Callers share one request. If the peer does not answer, it has no figures for now.</summary>
+    /// <summary>
+    /// Requests a new report from the peer. Concurrent callers share one request. If the peer does not respond, its metrics are absent
+    /// until a later request succeeds.
+    /// </summary>
     public Task RefreshAsync()
     {
         lock (_lock)
@@ -87,7 +89,7 @@ public sealed class PeerMetrics : IDisposable
         }
         catch (Exception unanswered) when (unanswered is PeerUnavailableException or AskTimeoutException)
         {
-            // Missing figures show the observer that the peer does not answer.
+            // The absent metrics show that the peer does not respond.
         }
 
         lock (_lock)

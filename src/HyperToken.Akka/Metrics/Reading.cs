@@ -12,10 +12,10 @@ internal readonly record struct Reading(double Value, params KeyValuePair<string
 
     public static implicit operator Reading(double value) => new(value);
 
-    /// <summary>Makes a measurement of this peer in whole numbers.</summary>
+    /// <summary>Creates an integer measurement, tagged with the peer.</summary>
     public Measurement<long> Whole(string peer) => new((long)Value, TagsWith(peer));
 
-    /// <summary>Makes a measurement of this peer.</summary>
+    /// <summary>Creates a floating-point measurement, tagged with the peer.</summary>
     public Measurement<double> Of(string peer) => new(Value, TagsWith(peer));
 
     private KeyValuePair<string, object?>[] TagsWith(string peer) => [new(PeerMetrics.PeerTag, peer), .. Tags];
