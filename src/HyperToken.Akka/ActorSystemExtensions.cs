@@ -2,7 +2,7 @@ using Akka.Actor;
 
 namespace HyperToken;
 
-/// <summary>Gives actor systems a short way to HyperToken.</summary>
+/// <summary>Provides a shortcut from an actor system to its HyperToken extension.</summary>
 public static class ActorSystemExtensions
 {
     /// <summary>Returns the HyperToken extension of an actor system, as <see cref="HyperTokenExtension.For"/> does.</summary>

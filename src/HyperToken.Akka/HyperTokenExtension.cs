@@ -46,8 +46,8 @@ public sealed class HyperTokenExtension : IExtension
             Logging.GetLogger(system, typeof(HyperTokenExtension)).Warning("The setting hypertoken.broadcast.tree.offer-first-silence has no effect any more, and can be removed");
         MemoryBudgets.Announce(Settings, system.Settings.Config, Logging.GetLogger(system, typeof(HyperTokenExtension)));
 
-        // Akka.NET starts its scheduler on the thread pool when somebody sets the first timer, and blocks the caller until it runs. Hundreds of
-        // peers that start at once would occupy every thread the scheduler could start on, so a single timer starts it here.
+        // Akka.NET starts its scheduler on the thread pool when the first timer is set, and blocks the caller until the scheduler runs.
+        // Hundreds of peers starting together would starve the thread pool, so start the scheduler here with a single timer.
         system.Scheduler.ScheduleTellOnce(TimeSpan.Zero, ActorRefs.Nobody, PeerRequests.Done.Instance, ActorRefs.NoSender);
         System = system;
 
@@ -58,7 +58,7 @@ public sealed class HyperTokenExtension : IExtension
 
         ClaimFiles = new ClaimFiles(props => Guardian.Ask<IActorRef>(new HyperTokenGuardian.StartCompanion(props, "claims"), Settings.AskTimeout));
 
-        // Relays first: they publish that their clients are gone, which needs a peer.
+        // Relays close first: they need a running peer to publish that their clients have disconnected.
         Relays = new ShutdownTask(system, CoordinatedShutdown.PhaseServiceUnbind, "hypertoken-close-relays");
         _subscriptions = new ShutdownTask(system, CoordinatedShutdown.PhaseServiceRequestsDone, "hypertoken-save-cursors");
         Peers = new ShutdownTask(system, LeavePhase.OfPeers.Name, "hypertoken-leave");
@@ -89,27 +89,27 @@ public sealed class HyperTokenExtension : IExtension
     /// <summary>Closes the relays when the actor system shuts down.</summary>
     internal ShutdownTask Relays { get; }
 
-    /// <summary>Lets the peers leave when the actor system shuts down, after the relays.</summary>
+    /// <summary>Makes the peers leave their networks when the actor system shuts down, after the relays.</summary>
     internal ShutdownTask Peers { get; }
 
-    /// <summary>The peers that run now, in no order.</summary>
+    /// <summary>The running peers, in no particular order.</summary>
     internal IEnumerable<HyperTokenPeer> Running => Peers.Owners.Cast<HyperTokenPeer>();
 
     /// <summary>Connects the peers of this actor system with each other.</summary>
     internal InProcessNetwork Network { get; } = new();
 
     /// <summary>Returns the extension of an actor system, and creates it on first use.</summary>
-    /// <exception cref="HyperTokenConfigurationException">A setting is not allowed.</exception>
+    /// <exception cref="HyperTokenConfigurationException">A setting is invalid.</exception>
     public static HyperTokenExtension For(ActorSystem system)
     {
         ArgumentNullException.ThrowIfNull(system);
         return system.WithExtension<HyperTokenExtension, HyperTokenExtensionProvider>();
     }
 
-    /// <summary>Starts a peer. Other peers can reach it from then on; it knows nobody until it joins a network.</summary>
-    /// <param name="options">How to start it; left out, every option has its default.</param>
+    /// <summary>Starts a peer. Other peers can reach it immediately, but it has no contacts until it joins a network.</summary>
+    /// <param name="options">The peer's options, or null for the defaults.</param>
     /// <exception cref="InvalidOperationException">This actor system already runs a peer with the same id.</exception>
-    /// <exception cref="ArgumentException">The id does not belong to the key, or the address is none or too long.</exception>
+    /// <exception cref="ArgumentException">The id does not belong to the key, or the address is invalid or too long.</exception>
     /// <exception cref="ClaimFileException">The file in which the peer should keep claims cannot be used.</exception>
     /// <exception cref="LogFileException">The log file cannot be used.</exception>
     public async Task<HyperTokenPeer> StartPeerAsync(PeerOptions? options = null)
@@ -119,9 +119,9 @@ public sealed class HyperTokenExtension : IExtension
         settings.Warnings.WriteTo(Limits);
         var keys = options.Keys ?? (options.Address is null ? null : KeyPair.Generate());
         if (keys is not null && options.Id is { } id && id != keys.Id)
-            throw new ArgumentException($"The id {id} is not that of the key, {keys.Id}.", nameof(options));
+            throw new ArgumentException($"The id {id} does not match the key's id, {keys.Id}.", nameof(options));
 
-        // A dialler of the caller's own has addresses of its own, too.
+        // A custom dialler has its own address format, so its addresses are not validated.
         var address = options is { Address: { } given, Dialler: null } ? PeerAddress.Require(given, nameof(options)) : options.Address;
         var contact = keys is null
             ? new Contact(options.Id ?? NewId())
@@ -179,7 +179,7 @@ public sealed class HyperTokenExtension : IExtension
         }
     }
 
-    /// <summary>Reads what the peer kept before a restart, if there is a file. Returns what writes to the file.</summary>
+    /// <summary>Loads the peer's stored claims. Returns the actor that writes the claim file, or null if the peer uses none.</summary>
     private async Task<IActorRef?> ReadClaimsAsync(PeerOptions options, HyperTokenSettings settings, PeerMemory memory)
     {
         // A peer that nobody can dial stays a leaf, and leaves keep no claims.
@@ -193,8 +193,8 @@ public sealed class HyperTokenExtension : IExtension
         return file;
     }
 
-    /// <summary>Returns the peer that others can reach over a network; null if none runs.</summary>
-    /// <exception cref="InvalidOperationException">There are several.</exception>
+    /// <summary>Returns the peer that is reachable over a network; null if none runs.</summary>
+    /// <exception cref="InvalidOperationException">Several such peers are running.</exception>
     internal HyperTokenPeer? FindPeer()
     {
         var reachable = Peers.Owners.OfType<HyperTokenPeer>().Where(peer => peer is { Keys: not null, IsPrivate: false }).ToArray();
@@ -222,7 +222,7 @@ public sealed class HyperTokenExtension : IExtension
         };
     }
 
-    /// <summary>Others refuse unsigned messages of a peer that says that it signs.</summary>
+    /// <summary>A peer that does not sign must not advertise signatures, or other peers would reject its messages.</summary>
     private static PlanSet AbilitiesOf(HyperTokenSettings settings) =>
         settings.Peer.Signatures == SignaturePolicy.Off ? PlanSet.All & ~PlanSet.Signatures : PlanSet.All;
 
@@ -235,7 +235,7 @@ public sealed class HyperTokenExtension : IExtension
         return options.Dialler?.Invoke(authentication, settings) is { } other ? [other, urls] : [urls];
     }
 
-    /// <summary>Makes a key and returns the id that belongs to it.</summary>
+    /// <summary>Generates a key and returns its id.</summary>
     internal static PeerId NewId()
     {
         using var key = KeyPair.Generate();

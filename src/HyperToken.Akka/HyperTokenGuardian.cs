@@ -42,8 +42,8 @@ internal sealed class HyperTokenGuardian : UntypedActor
     }
 
     /// <summary>
-    /// Names an actor after the beginning of its peer's id. If that name is in use, by a peer with a similar id or by an actor that is still
-    /// stopping, it gets a number.
+    /// Returns an unused actor name. Appends a number if the name is taken, by a peer with the same id prefix or by an actor that is still
+    /// stopping.
     /// </summary>
     private static string FreeName(string wanted)
     {
@@ -54,12 +54,12 @@ internal sealed class HyperTokenGuardian : UntypedActor
         return name;
     }
 
-    /// <summary>Start a peer. Answered with its actor.</summary>
+    /// <summary>Start a peer. The reply is its actor.</summary>
     internal sealed record StartPeer(PeerBlueprint Blueprint) : IInternalMessage;
 
-    /// <summary>Start an actor that calls a method for every event of a peer. Answered with the actor.</summary>
+    /// <summary>Start an actor that calls a method for every event of a peer. The reply is the actor.</summary>
     internal sealed record StartSubscriber(IActorRef Peer, Action<IPeerEvent> Handler) : IInternalMessage;
 
-    /// <summary>Start an actor that works with a peer and is restarted like one. Answered with the actor.</summary>
+    /// <summary>Start an actor that works with a peer and is restarted like one. The reply is the actor.</summary>
     internal sealed record StartCompanion(Props Props, string Name) : IInternalMessage;
 }

@@ -26,8 +26,8 @@ public sealed partial class HyperTokenPeer
         }
     }
 
-    /// <summary>Runs the handshake on a connection that another peer has opened, and makes a link of it.</summary>
-    /// <returns>The channel of the link and the id of the other side, or null if that is refused. Then the connection is closed.</returns>
+    /// <summary>Runs the handshake on a connection that another peer has opened, and starts a link on it.</summary>
+    /// <returns>The link's channel and the remote peer's id, or null if the handshake fails. A failure closes the connection.</returns>
     internal async Task<(IByteChannel Channel, PeerId Remote)?> AcceptAsync(IByteChannel connection, CancellationToken limit)
     {
         try
@@ -46,10 +46,10 @@ public sealed partial class HyperTokenPeer
     /// <summary>Moves the link to a peer onto a better connection, which this peer has dialled.</summary>
     internal void MoveLink(IByteChannel channel, PeerId proven) => HandOver(new TransportActor.MoveLink(channel, proven), channel);
 
-    /// <summary>Says goodbye over a channel that <see cref="AcceptAsync"/> has returned, and closes it: the server that holds it is about to stop.</summary>
+    /// <summary>Sends a goodbye over a channel from <see cref="AcceptAsync"/> and closes it, because its server is stopping.</summary>
     internal void HangUp(IByteChannel channel) => Actor.Tell(new TransportActor.HangUp(channel), ActorRefs.NoSender);
 
-    /// <summary>Follows the secrets and allowed peers of other settings from now on, and closes the links that these would not admit.</summary>
+    /// <summary>Applies new network secrets and allowed peers, and closes the links that they do not admit.</summary>
     internal void ReloadAdmission(HyperTokenSettings settings)
     {
         foreach (var channel in Authentication.Admission.Reload(settings))

@@ -19,14 +19,17 @@ public sealed partial class HyperTokenPeer
     internal LogHandle Log { get; }
 
     /// <summary>
-    /// Calls a method for every broadcast since the last one that it has handled, the peer's own included: at least once, one at a time, and in
-    /// order for each publisher. Outside a cluster it needs <c>hypertoken.log.path</c> to survive the process.
+    /// Calls a handler for every broadcast after the subscription's cursor, including the peer's own. Delivery is at least once, one
+    /// message at a time, and in order for each publisher. Outside a cluster, the subscription needs <c>hypertoken.log.path</c> to survive
+    /// a restart.
     /// </summary>
     /// <param name="name">The subscription's name on this node, at most 256 characters. A later subscriber of that name replaces this one.</param>
-    /// <param name="start">Where it begins the first time.</param>
-    /// <param name="handler">Handles a message, which is confirmed when the task ends. If it fails, it gets the message again after a pause.</param>
-    /// <param name="onGap">Hears of messages that are lost.</param>
-    /// <returns>The subscription, once it has begun. Dispose it to end it; its cursor stays.</returns>
+    /// <param name="start">Where the subscription starts if it has no cursor yet.</param>
+    /// <param name="handler">
+    /// Handles a message. The message is confirmed when the task succeeds, and redelivered after a back-off if the task fails.
+    /// </param>
+    /// <param name="onGap">Called when messages are lost.</param>
+    /// <returns>The subscription, once it has started. Dispose it to unsubscribe; its cursor is kept.</returns>
     public Task<IAsyncDisposable> SubscribeNamedAsync(
         string name, SubscriptionStart start, Func<Confirmable<EnvelopeBody>, Task> handler, Action<SubscriptionGap> onGap)
     {
@@ -39,11 +42,11 @@ public sealed partial class HyperTokenPeer
         return new HandlerRunner<EnvelopeBody>(subscriber, (message, _) => handler(message), onGap).StartAsync();
     }
 
-    /// <summary>Publishes a message to every peer. The task ends when enough peers have it in their log files.</summary>
+    /// <summary>Publishes a message to every peer. The task completes when enough peers have it in their log files.</summary>
     /// <param name="type">The application's name for the kind of message, at most 256 characters.</param>
     /// <param name="payload">The content, at most <c>hypertoken.broadcast.max-payload</c>. Must not be changed afterwards.</param>
-    /// <param name="copies">The number of files, 1 to 8. This peer's own counts.</param>
-    /// <param name="limit">How long to wait for them, at most an hour.</param>
+    /// <param name="copies">The number of log files that must store the message, including this peer's own: 1 to 8.</param>
+    /// <param name="limit">How long to wait for the copies, at most an hour.</param>
     /// <exception cref="TimeoutException">The message was published, but too few files are known to have it.</exception>
     /// <exception cref="Storage.LogFileException">The message was sent, but this peer's file cannot be written.</exception>
     /// <exception cref="PeerBusyException">The message was not published: see <see cref="BroadcastAsync(string, ReadOnlyMemory{byte})"/>.</exception>
@@ -59,7 +62,7 @@ public sealed partial class HyperTokenPeer
         return (copies, limit);
     }
 
-    /// <summary>Ends all groups and named subscriptions in order, while the links can still carry their cursors.</summary>
+    /// <summary>Stops all groups and named subscriptions gracefully, while the links can still carry their cursors.</summary>
     internal Task StopSubscriptionsAsync() => Task.WhenAll(
         _memory.Topics is { } topics
             ? AskUnlessStoppedAsync(topics.Actor, new LeaveGroups(), NamedSubscription.StopLimit)
@@ -69,7 +72,7 @@ public sealed partial class HyperTokenPeer
     internal Task StopSubscriptionsAsync(StopSubscriptions which) =>
         AskUnlessStoppedAsync(Actor, new LogRequest(which), NamedSubscription.StopLimit);
 
-    /// <summary>Sends a request for the log or the topics and awaits its answer, unless they have stopped with their peer.</summary>
+    /// <summary>Sends a request to the log or the topics and awaits the response. A stopped peer is not an error.</summary>
     internal async Task AskUnlessStoppedAsync(IActorRef actor, NodeSignal request, TimeSpan extraWait = default)
     {
         try
@@ -82,7 +85,9 @@ public sealed partial class HyperTokenPeer
         }
     }
 
-    /// <summary>Waits until other nodes have what the topics have sent them, and says goodbye. Returns what is left of the time.</summary>
+    /// <summary>
+    /// Waits until other nodes have received this node's topic messages, then sends a goodbye. Returns the remaining time.
+    /// </summary>
     private async Task<TimeSpan> LeaveTopicsAsync(TimeSpan wait)
     {
         if (_memory.Topics is not { } topics)
@@ -95,7 +100,7 @@ public sealed partial class HyperTokenPeer
             await drained.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        // A broadcast that was accepted while the topics use up the time might not get out any more.
+        // Reject new messages now: draining the topics may use up the time needed to send them.
         _memory.Publications.SetLeaving(true);
         topics.Queue.SetLeaving(true);
         await AskUnlessStoppedAsync(topics.Actor, new LeaveTopics(began + wait), wait).ConfigureAwait(false);

@@ -20,8 +20,8 @@ public sealed partial class HyperTokenPeer
         return AskAsync<PeerRequests.Done>(new PeerRequests.Unsubscribe(subscriber));
     }
 
-    /// <summary>Calls a method for every <see cref="IPeerEvent"/>, one at a time. The method may take its time; its exceptions are logged.</summary>
-    /// <returns>The subscription; dispose it to end it.</returns>
+    /// <summary>Calls a method for every <see cref="IPeerEvent"/>, one at a time. The method may be slow; its exceptions are logged.</summary>
+    /// <returns>The subscription. Dispose it to unsubscribe.</returns>
     public async Task<IAsyncDisposable> SubscribeAsync(Action<IPeerEvent> handler)
     {
         ArgumentNullException.ThrowIfNull(handler);
@@ -31,10 +31,10 @@ public sealed partial class HyperTokenPeer
         return new Subscription(subscriber, _timeout);
     }
 
-    /// <summary>Starts an actor that works with this peer, such as a relay. It is told everything, also what relays send each other.</summary>
+    /// <summary>Starts an actor that works with this peer, such as a relay. The actor receives all events, including messages between relays.</summary>
     /// <param name="companion">The actor.</param>
-    /// <param name="name">What it is; its name also has the peer's id.</param>
-    /// <param name="interest">Narrows down which messages it gets, and says how.</param>
+    /// <param name="name">The prefix of the actor's name. The peer's id is appended.</param>
+    /// <param name="interest">Selects which messages the actor receives, and in what form.</param>
     internal async Task<IActorRef> StartCompanionAsync(Props companion, string name, Interest interest = default)
     {
         var actor = await Extension.Guardian.Ask<IActorRef>(new HyperTokenGuardian.StartCompanion(companion, $"{name}-{Id.ShortId}"), _timeout).ConfigureAwait(false);

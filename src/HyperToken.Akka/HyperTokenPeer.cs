@@ -15,9 +15,10 @@ using HyperToken.Topics;
 namespace HyperToken;
 
 /// <summary>
-/// A running peer, as the application sees it. Any thread may call it. A call fails with <see cref="PeerUnavailableException"/> if the peer has
-/// stopped or crashes before it answers, and with <see cref="AskTimeoutException"/> if it does not answer within <c>hypertoken.ask-timeout</c>. The time
-/// that a message may take does not count, and broadcasts have their own limit, <c>hypertoken.publish.max-wait</c>.
+/// The application's handle to a running peer. Thread-safe. A call fails with <see cref="PeerUnavailableException"/> if the peer has
+/// stopped or crashes before it responds, and with <see cref="AskTimeoutException"/> if it does not respond within
+/// <c>hypertoken.ask-timeout</c>. That time-out excludes the time allowed for delivering a message. Broadcasts have their own time-out,
+/// <c>hypertoken.publish.max-wait</c>.
 /// </summary>
 /// <remarks>The peer leaves its network by itself when its actor system shuts down: see <see cref="HyperTokenExtension"/>.</remarks>
 public sealed partial class HyperTokenPeer : IAsyncDisposable
@@ -61,49 +62,51 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     /// <summary>The extension that started the peer.</summary>
     internal HyperTokenExtension Extension { get; }
 
-    /// <summary>Cancelled when the peer has stopped, because somebody stopped it or because it crashed too often.</summary>
+    /// <summary>Cancelled when the peer has stopped, on request or because it crashed too often.</summary>
     public CancellationToken Stopped => _stopped;
 
-    /// <summary>Proves the peer's id to those who connect. Only a peer with <see cref="Keys"/> can.</summary>
+    /// <summary>Runs the handshake on the peer's connections. Available only if the peer has <see cref="Keys"/>.</summary>
     internal PeerAuthentication Authentication => _memory.Authentication!;
 
-    /// <summary>Why the peer has not reached the network it should join; null if it has, or was given none.</summary>
+    /// <summary>Why the peer has not joined its network yet; null if it has joined, or has no network to join.</summary>
     internal string? Obstacle { get; set; }
 
-    /// <summary>Why the peer is without its network now. Unlike <see cref="Obstacle"/>, it is set again when the peer loses everybody.</summary>
+    /// <summary>Why the peer is currently isolated. Unlike <see cref="Obstacle"/>, it is set again when the peer loses all neighbours.</summary>
     internal string? WhyAlone { get; set; }
 
-    /// <summary>Whether a part of the application has started the peer for itself, so that <see cref="HyperTokenExtension.FindPeer"/> skips it.</summary>
+    /// <summary>
+    /// Whether a component started the peer for its own use. <see cref="HyperTokenExtension.FindPeer"/> skips such peers.
+    /// </summary>
     internal bool IsPrivate { get; set; }
 
-    /// <summary>Whether somebody has told the peer to leave. Its stop is no crash then.</summary>
+    /// <summary>Distinguishes a requested stop from a crash.</summary>
     internal bool WasToldToLeave { get; private set; }
 
-    /// <summary>Answers and asks other peers how they are; null if it was not started.</summary>
+    /// <summary>Exchanges status reports with other peers; null if that service was not started.</summary>
     internal NetworkStatus? Status { get; set; }
 
-    /// <summary>Questions about the peer's surroundings, such as its cluster, for a host's admin endpoint.</summary>
+    /// <summary>Queries about the peer's environment, such as its cluster, for a host's admin endpoint.</summary>
     internal IReadOnlyList<IInspectionQuery> HostQueries { get; set; } = [];
 
     /// <summary>Counts the clients of the peer's relay; null if it has none.</summary>
     internal Func<int>? CountClients { get; set; }
 
-    /// <summary>Describes the certificate of its server for HTTPS; null without one.</summary>
+    /// <summary>Returns the validity dates of the server's HTTPS certificate; null without a certificate.</summary>
     internal Func<CertificateDates>? Certificate { get; set; }
 
-    /// <summary>Returns why its subscription may be stuck, and the remedy. Only a program that knows its subscriber sets it.</summary>
+    /// <summary>Returns why the peer's subscription may be stuck, and the remedy. Only a program that knows its subscriber sets it.</summary>
     internal Func<string?>? WhyStuck { get; set; }
 
     /// <summary>The strategy the peer follows now, read without asking its actor; <see cref="RoutingStrategy.Auto"/> until the peer has chosen one.</summary>
     internal RoutingStrategy Strategy => _memory.Strategy;
 
-    /// <summary>The state that outlives the peer's actors. Other threads may read only the parts that say so.</summary>
+    /// <summary>The state that outlives the peer's actors. Other threads may read only the parts that are documented as thread-safe.</summary>
     internal PeerMemory Memory => _memory;
 
     /// <summary>Joins a network.</summary>
     /// <param name="seeds">The bootstrap peers to join through; none, if this is the first peer of its network.</param>
-    /// <returns>How many peers it found. If that is none, no bootstrap peer has answered yet, and the peer keeps trying.</returns>
-    /// <remarks>A peer with a key and no address is a leaf: it cannot begin a network, and with bootstrap peers it waits until a peer accepts it.</remarks>
+    /// <returns>The number of peers found. If it is zero, no bootstrap peer has responded yet, and the peer keeps retrying.</returns>
+    /// <remarks>A peer with a key and no address is a leaf: it cannot start a network, and with bootstrap peers it waits until a peer accepts it.</remarks>
     public Task<JoinCompleted> JoinAsync(params IReadOnlyList<Contact> seeds)
     {
         ArgumentNullException.ThrowIfNull(seeds);
@@ -132,15 +135,15 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
 
     /// <summary>
     /// Switches to another strategy without losing or repeating a message. With <see cref="RoutingStrategy.Auto"/> the peer picks the strategy that
-    /// suits the size of the network, again and again. Subscribers hear of every switch as <see cref="PeerStrategyChanged"/>.
+    /// suits the current size of the network. Subscribers receive every switch as <see cref="PeerStrategyChanged"/>.
     /// </summary>
-    /// <exception cref="InvalidOperationException">Other peers cannot dial this one, so it is always a leaf and does what its supernodes do.</exception>
+    /// <exception cref="InvalidOperationException">Other peers cannot dial this one, so it is always a leaf and follows the strategy of its supernodes.</exception>
     public Task SwitchStrategyAsync(RoutingStrategy strategy) =>
         Contact.IsDialable
             ? AskAsync<PeerRequests.Done>(new PeerRequests.SwitchStrategy(strategy))
             : throw new InvalidOperationException("A peer that nobody can dial is a leaf, and follows its supernodes: its strategy cannot be switched.");
 
-    /// <summary>Runs a round of maintenance now: the peer pings every contact and looks for more where its table is thin.</summary>
+    /// <summary>Runs a round of maintenance now: the peer pings every contact and looks for more where its table is sparse.</summary>
     public Task<MaintenanceCompleted> MaintainAsync() =>
         AskAsync<MaintenanceCompleted>(PeerRequests.Maintain.Instance);
 
@@ -148,15 +151,15 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     public Task<PeerReport> InspectAsync() => AskAsync<PeerReport>(PeerRequests.Inspect.Instance);
 
     /// <summary>
-    /// Leaves the network and stops. The peer waits until others have acknowledged its last messages, for <c>hypertoken.publish.leave-wait</c> at
-    /// most, and says goodbye to its neighbours.
+    /// Leaves the network gracefully and stops. The peer waits up to <c>hypertoken.publish.leave-wait</c> for its last messages to be
+    /// acknowledged, then notifies its neighbours.
     /// </summary>
     public Task LeaveAsync() => LeaveAsync(Settings.Publish.LeaveWait);
 
-    /// <summary>Stops the peer at once, as a crash would, without a word to its neighbours.</summary>
+    /// <summary>Stops the peer immediately, as a crash would, without notifying its neighbours.</summary>
     public async Task KillAsync()
     {
-        // Callers were promised that their messages are on their way.
+        // Flush accepted messages first: their publishers' tasks have already completed.
         if (_memory.Topics is { } topics && Settings.SelectiveTopics.Count > 0)
             await AskUnlessStoppedAsync(topics.Actor, new TopicHost.SendAdmitted()).ConfigureAwait(false);
 
@@ -165,12 +168,12 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
         await Log.Closed.WaitAsync(_timeout).ConfigureAwait(false);
     }
 
-    /// <summary>Stops the peer as <see cref="KillAsync"/> does, if it still runs. Prefer <see cref="LeaveAsync()"/>, which spares the neighbours a search.</summary>
+    /// <summary>Stops the peer as <see cref="KillAsync"/> does, if it still runs. Prefer <see cref="LeaveAsync()"/>, which notifies the neighbours.</summary>
     public async ValueTask DisposeAsync() => await KillAsync().ConfigureAwait(false);
 
     /// <summary>
-    /// Leaves because the actor system shuts down. A peer that is linked to peers of the same system only has nobody to say goodbye to: all of
-    /// them are about to stop, and thousands of goodbyes would only hold up the shutdown.
+    /// Leaves because the actor system is shutting down. A peer that is linked only within this system skips the goodbye: its neighbours
+    /// are stopping too, and thousands of goodbyes would delay the shutdown.
     /// </summary>
     internal Task LeaveAtShutdownAsync(LeavePhase phase) =>
         IsLinkedToOtherSystems || IsLeafWithoutLinks ? phase.LeaveAsync(this) : Task.CompletedTask;
@@ -182,7 +185,7 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     {
         WasToldToLeave = true;
 
-        // The actor answers one caller. The actor system may shut down while the application lets its peer leave: then both wait for the same.
+        // The actor responds to only one caller. The application and the shutdown may both call this, so they share one task.
         lock (_lock)
             return _leaving = _leaving.IsCompleted ? LeaveOnceAsync(wait) : _leaving;
     }
@@ -193,7 +196,7 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     /// <summary>Such a leaf may hold messages for the next supernode that it finds.</summary>
     private bool IsLeafWithoutLinks => Keys is not null && _memory.Self.Mode == ContactMode.Leaf && !HasLinks;
 
-    /// <summary>A peer that nobody can dial cannot begin a network, so it would wait for ever.</summary>
+    /// <summary>A peer that cannot be dialled cannot start a network, so a normal join would never complete.</summary>
     private async Task<JoinCompleted> JoinNobodyAsync()
     {
         var links = (await InspectAsync().ConfigureAwait(false)).Links.Count;
@@ -205,7 +208,7 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
 
     private async Task LeaveOnceAsync(TimeSpan wait)
     {
-        // First, because subscribers may publish while they handle their last messages.
+        // Stop subscriptions first, because subscribers may publish while they handle their last messages.
         await StopSubscriptionsAsync().ConfigureAwait(false);
         try
         {
@@ -216,7 +219,7 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
         }
         finally
         {
-            // A peer that has left has closed the queue for good. One that has crashed instead goes on.
+            // If the peer crashed instead of leaving, it restarts and must accept messages again. Otherwise the queue stays closed.
             _memory.Publications.SetLeaving(false);
         }
 
@@ -224,10 +227,10 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     }
 
     /// <param name="request">The request.</param>
-    /// <param name="way">How long the peer itself may have to wait for others before it answers.</param>
+    /// <param name="way">The time that the peer may spend waiting for other peers. It is added to the ask time-out.</param>
     private Task<TAnswer> AskAsync<TAnswer>(object request, TimeSpan way = default) => AskAsync<TAnswer>(Actor, request, way);
 
-    /// <summary>Asks the peer's actor, or one that stops with it.</summary>
+    /// <summary>Asks the peer's actor, or another actor that stops with the peer.</summary>
     internal async Task<TAnswer> AskAsync<TAnswer>(IActorRef actor, object request, TimeSpan way = default)
     {
         try

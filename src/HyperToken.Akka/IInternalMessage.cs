@@ -4,7 +4,8 @@ using Akka.Event;
 namespace HyperToken;
 
 /// <summary>
-/// A message among our own actors, which never leaves the process. Timers, answers and frames are still under way whenever a lookup, a link
-/// or a peer stops, so they are no dead letters worth logging. A caller learns of a stopped peer by <see cref="PeerUnavailableException"/>.
+/// Marks a message between HyperToken's actors that never leaves the process. Timers, responses and frames are routinely in flight when a
+/// lookup, link or peer stops, so they are not logged as dead letters. Callers of a stopped peer get a
+/// <see cref="PeerUnavailableException"/>.
 /// </summary>
 internal interface IInternalMessage : IDeadLetterSuppression, INoSerializationVerificationNeeded;

@@ -4,8 +4,7 @@ using Akka.Event;
 namespace HyperToken;
 
 /// <summary>
-/// Warns the operator of what may happen thousands of times, at most once a minute: above all when a setting keeps somebody or something out.
-/// Counters show how often it happened.
+/// Logs each kind of frequent warning at most once a minute, mainly when a configured limit is reached. Counters record every occurrence.
 /// </summary>
 internal sealed class LimitLog
 {
@@ -15,23 +14,23 @@ internal sealed class LimitLog
     private readonly TimeProvider _time;
 
     /// <param name="log">Where the warnings go.</param>
-    /// <param name="time">The clock; left out, the system's.</param>
+    /// <param name="time">The clock, or null for the system clock.</param>
     public LimitLog(ILoggingAdapter log, TimeProvider? time = null) => (_log, _time) = (log, time ?? TimeProvider.System);
 
-    /// <summary>Warns, unless it has done so for this setting within the last minute. Any thread may call it.</summary>
+    /// <summary>Warns that a limit was reached, at most once a minute for each setting. Thread-safe.</summary>
     /// <param name="setting">The setting, by the name under which the operator can change it.</param>
-    /// <param name="consequence">What the setting keeps out.</param>
+    /// <param name="consequence">A description of what is rejected or dropped.</param>
     public void Warn(string setting, string consequence)
     {
         if (IsDue(setting))
             _log.Warning("{Setting} takes effect: {Consequence}", setting, consequence);
     }
 
-    /// <summary>Warns that others run with a peer's key, unless it has done so within the last minute.</summary>
+    /// <summary>Warns that several peers use the same key, at most once a minute.</summary>
     public void WarnOfTwin(string message) => WarnOf(nameof(WarnOfTwin), message);
 
-    /// <summary>Warns of something that no setting changes, unless it has done so within the last minute.</summary>
-    /// <param name="topic">What the warning is about.</param>
+    /// <summary>Logs a warning that is not about a limit, at most once a minute for each topic.</summary>
+    /// <param name="topic">The key under which the warning is rate-limited.</param>
     /// <param name="message">The warning.</param>
     public void WarnOf(string topic, string message)
     {

@@ -6,7 +6,7 @@ namespace HyperToken;
 /// </summary>
 public sealed class PeerBusyException : Exception
 {
-    /// <summary>Describes the refusal.</summary>
+    /// <summary>Creates the exception.</summary>
     /// <param name="message">The limit that was reached.</param>
     public PeerBusyException(string message)
         : base(message)

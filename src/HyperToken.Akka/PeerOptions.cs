@@ -6,7 +6,7 @@ using HyperToken.Peers;
 
 namespace HyperToken;
 
-/// <summary>Says how to start a peer. Every option has a default.</summary>
+/// <summary>The options for starting a peer. Every option has a default.</summary>
 public sealed record PeerOptions
 {
     /// <summary>The peer's id. By default, the id of a new key.</summary>
@@ -27,13 +27,13 @@ public sealed record PeerOptions
     /// <summary>The settings of this peer. By default, those of the actor system's configuration.</summary>
     public HyperTokenSettings? Settings { get; init; }
 
-    /// <summary>Makes what connects to peers at other addresses than WebSockets have.</summary>
+    /// <summary>Creates a dialler for addresses that are not WebSocket URLs.</summary>
     internal Func<PeerAuthentication, LinkSettings, IDialler>? Dialler { get; init; }
 
-    /// <summary>The random seed of the peer's decisions, for runs that can be repeated. By default, each peer gets its own.</summary>
+    /// <summary>The random seed of the peer's decisions, for reproducible runs. By default, each peer gets its own.</summary>
     public ulong? RandomSeed { get; init; }
 
-    /// <summary>Is called for every message that the peer sends, receives or loses, to measure it.</summary>
+    /// <summary>Called for every message that the peer sends, receives or loses, to measure it.</summary>
     public IPeerObserver? Observer { get; init; }
 
     /// <inheritdoc cref="Overlay.Peer.PeerSettings.DelaysAcks"/>

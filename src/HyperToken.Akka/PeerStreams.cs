@@ -8,16 +8,16 @@ using HyperToken.Topics;
 
 namespace HyperToken;
 
-/// <summary>A peer or a topic as the beginning or the end of a stream of Akka.Streams.</summary>
+/// <summary>Exposes peers and topics as sources and sinks of Akka.Streams.</summary>
 public static class PeerStreams
 {
     /// <summary>
     /// A source of the messages that a peer receives from now on. It completes when the peer stops, and fails with
-    /// <see cref="BufferOverflowException"/> if the stream is so slow that more messages wait than the buffer holds: no message is skipped silently.
+    /// <see cref="BufferOverflowException"/> if a slow stream overflows the buffer: no message is skipped silently.
     /// </summary>
     /// <param name="peer">The peer.</param>
-    /// <param name="bufferSize">How many messages may wait for the stream.</param>
-    /// <returns>The source. Its materialized task ends when the peer has begun to send it messages.</returns>
+    /// <param name="bufferSize">The capacity of the buffer, in messages.</param>
+    /// <returns>The source. Its materialized task completes when the peer has begun to send it messages.</returns>
     public static Source<MessageReceived, Task> ReceivedMessages(this HyperTokenPeer peer, int bufferSize = 1024)
     {
         ArgumentNullException.ThrowIfNull(peer);
@@ -27,8 +27,8 @@ public static class PeerStreams
             .Collect(static happened => happened is MessageReceived, static happened => (MessageReceived)happened);
     }
 
-    /// <summary>A sink that publishes each element to every peer. It asks for the next one when the one before is on its way.</summary>
-    /// <returns>The sink. Its materialized task ends with the stream, and fails like <see cref="HyperTokenPeer.BroadcastAsync(string, ReadOnlyMemory{byte})"/>.</returns>
+    /// <summary>A sink that publishes each element to every peer. It requests the next element when the peer has accepted the previous one.</summary>
+    /// <returns>The sink. Its materialized task completes with the stream, and fails like <see cref="HyperTokenPeer.BroadcastAsync(string, ReadOnlyMemory{byte})"/>.</returns>
     public static Sink<(string Type, ReadOnlyMemory<byte> Payload), Task<Done>> Broadcasts(this HyperTokenPeer peer)
     {
         ArgumentNullException.ThrowIfNull(peer);
@@ -44,9 +44,9 @@ public static class PeerStreams
     /// </summary>
     /// <param name="topics">The topics of this node.</param>
     /// <param name="topic">The topic's name.</param>
-    /// <param name="bufferSize">How many objects may wait for the stream.</param>
-    /// <param name="overflow">What happens to further ones: any strategy but <see cref="OverflowStrategy.Backpressure"/>.</param>
-    /// <returns>The source. Its materialized task ends when the subscription has begun.</returns>
+    /// <param name="bufferSize">The capacity of the buffer, in objects.</param>
+    /// <param name="overflow">How to handle a full buffer: any strategy but <see cref="OverflowStrategy.Backpressure"/>.</param>
+    /// <returns>The source. Its materialized task completes when the subscription has begun.</returns>
     public static Source<T, Task> AsSource<T>(this HyperTokenTopics topics, string topic, int bufferSize, OverflowStrategy overflow)
     {
         ArgumentNullException.ThrowIfNull(topics);
@@ -57,8 +57,8 @@ public static class PeerStreams
             .Collect(static message => message is T, static message => (T)message);
     }
 
-    /// <summary>A sink that publishes each element to a topic, in order. Its demand ends while the peer's links are full.</summary>
-    /// <returns>The sink. Its materialized task ends with the stream, and fails like <see cref="HyperTokenTopics.PublishAsync"/>.</returns>
+    /// <summary>A sink that publishes each element to a topic, in order. It applies back-pressure while the peer's links are full.</summary>
+    /// <returns>The sink. Its materialized task completes with the stream, and fails like <see cref="HyperTokenTopics.PublishAsync"/>.</returns>
     public static Sink<T, Task<Done>> AsSink<T>(this HyperTokenTopics topics, string topic)
         where T : notnull
     {

@@ -3,7 +3,7 @@ namespace HyperToken;
 /// <summary>Thrown when a peer stops or crashes before it answers. After a crash the peer restarts at once and can be called again.</summary>
 public sealed class PeerUnavailableException : Exception
 {
-    /// <summary>Describes the failure.</summary>
+    /// <summary>Creates the exception.</summary>
     /// <param name="message">What happened to the peer.</param>
     /// <param name="cause">The exception that made it crash.</param>
     public PeerUnavailableException(string message, Exception? cause = null)

@@ -5,19 +5,19 @@ using HyperToken.UserInput;
 
 namespace HyperToken.Configuration;
 
-/// <summary>Finds times without a unit. HOCON reads them as milliseconds, and most people mean seconds.</summary>
+/// <summary>Finds durations without a unit. HOCON reads them as milliseconds, and most people mean seconds.</summary>
 internal sealed class BareTimes
 {
     private readonly Dictionary<string, TimeSpan> _defaults = [];
 
-    /// <param name="reference">The defaults, which tell times from other numbers.</param>
+    /// <param name="reference">The defaults, which show which settings are durations.</param>
     public BareTimes(Config reference)
     {
         for (var layer = reference; layer is not null; layer = layer.Fallback)
             AddDefaults(layer.Root?.GetObject(), "");
     }
 
-    /// <summary>Returns those for which milliseconds are implausible.</summary>
+    /// <summary>Returns the durations without a unit that are implausible as milliseconds.</summary>
     public IEnumerable<BareTime> In(Config config)
     {
         foreach (var (path, byDefault) in _defaults)
@@ -30,7 +30,10 @@ internal sealed class BareTimes
         }
     }
 
-    /// <summary>Nobody counts minutes in milliseconds. Shorter times are suspect far below their default, except whole seconds.</summary>
+    /// <summary>
+    /// Milliseconds are always implausible if the default exceeds a minute. Otherwise they are implausible far below the default, unless
+    /// they amount to whole seconds.
+    /// </summary>
     private static bool IsImplausible(double milliseconds, TimeSpan byDefault) => milliseconds is > 0 and < 1e14 && byDefault switch
     {
         { TotalMinutes: > 1 } => true,

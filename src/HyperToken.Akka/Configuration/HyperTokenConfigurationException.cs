@@ -1,12 +1,14 @@
 namespace HyperToken.Configuration;
 
-/// <summary>A setting has a value that is not allowed, or does not exist. The message names its path, what was found, and what is allowed.</summary>
+/// <summary>
+/// Thrown when a setting is unknown or has an invalid value. The message gives the path, the value and the allowed values.
+/// </summary>
 public sealed class HyperTokenConfigurationException : Exception
 {
-    /// <summary>Describes one wrong setting.</summary>
-    /// <param name="path">Its full HOCON path, or the name of the option that gave it.</param>
+    /// <summary>Creates the exception for one setting.</summary>
+    /// <param name="path">The setting's full HOCON path, or the name of the option that set it.</param>
     /// <param name="found">The value as written.</param>
-    /// <param name="allowed">What would be right.</param>
+    /// <param name="allowed">A description of the allowed values.</param>
     public HyperTokenConfigurationException(string path, string found, string allowed)
         : base($"{path} is {found}; allowed: {allowed}.")
     {
@@ -15,12 +17,12 @@ public sealed class HyperTokenConfigurationException : Exception
         Allowed = allowed;
     }
 
-    /// <summary>The setting's full HOCON path, or the name of the option that gave it.</summary>
+    /// <summary>The setting's full HOCON path, or the name of the option that set it.</summary>
     public string Path { get; }
 
     /// <summary>The value as written.</summary>
     public string Found { get; }
 
-    /// <summary>What would be right.</summary>
+    /// <summary>A description of the allowed values.</summary>
     public string Allowed { get; }
 }

@@ -16,7 +16,7 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Configuration;
 
-/// <summary>Everything below <c>hypertoken</c> in the configuration, read and checked.</summary>
+/// <summary>The validated settings under <c>hypertoken</c> in the configuration.</summary>
 public sealed record HyperTokenSettings
 {
     /// <summary>The configuration path of the dispatcher that peers run on.</summary>
@@ -24,42 +24,45 @@ public sealed record HyperTokenSettings
 
     private const string Root = "hypertoken";
 
-    /// <summary>A frame has this much room for everything but the payload: ids, and the message's type.</summary>
+    /// <summary>The bytes of a frame that are reserved for ids and the message's type.</summary>
     private const int FrameOverhead = 1 << 10;
 
-    /// <summary>Peers of version 0.1 accept 1 MiB by default, and frames that are longer by this. They close the link to a sender of more.</summary>
+    /// <summary>
+    /// By default, peers of version 0.1 accept frames of 1 MiB plus this overhead. They close a link that delivers a larger frame.
+    /// </summary>
     private const int OldFrameOverhead = 4 << 10;
 
-    // The first belongs to Akka, the next two to HyperToken.Relay, the others to HyperToken.Akka.Cmd and HyperToken.Akka.Hyperion.
+    // Other components validate these sections: Akka (dispatcher), HyperToken.Relay (relay, listener), HyperToken.Akka.Cmd and
+    // HyperToken.Akka.Hyperion.
     private static readonly string[] OthersSections = ["dispatcher", "relay", "listener", "cmd", "hyperion"];
 
-    /// <summary>What the protocol of a peer runs on.</summary>
+    /// <summary>The settings of the peer's protocol.</summary>
     public required PeerSettings Peer { get; init; }
 
-    /// <summary>The name of the preset that <see cref="PeerSettings.Supernode"/> begins from (<c>hypertoken.supernode.preset</c>).</summary>
+    /// <summary>The name of the preset that <see cref="PeerSettings.Supernode"/> is based on (<c>hypertoken.supernode.preset</c>).</summary>
     public required string SupernodePreset { get; init; }
 
     /// <summary>
-    /// Links a peer keeps open at most, 8 to 10,000, those between leaves and their supernodes not counted (<c>hypertoken.max-links</c>).
+    /// The maximum number of open links, excluding those between leaves and supernodes: 8 to 10,000 (<c>hypertoken.max-links</c>).
     /// </summary>
     public required int MaxLinks { get; init; }
 
-    /// <summary>Longer frames cost the sender its link, in bytes (<c>hypertoken.max-frame</c>).</summary>
+    /// <summary>The maximum size of an incoming frame in bytes. A larger frame closes the link (<c>hypertoken.max-frame</c>).</summary>
     public required int MaxFrameBytes { get; init; }
 
-    /// <summary>What a link may hold and how long it may take.</summary>
+    /// <summary>The queue limits and time-outs of links.</summary>
     public required LinkSettings Link { get; init; }
 
-    /// <summary>When a publisher has to wait, and when the peer is busy (<c>hypertoken.publish</c>).</summary>
+    /// <summary>The limits for back-pressure on publishers (<c>hypertoken.publish</c>).</summary>
     public required PublishSettings Publish { get; init; }
 
     /// <summary>The secret that all peers of the network share; null if anybody who reaches a peer may join (<c>hypertoken.network-secret</c>).</summary>
     public NetworkSecret? NetworkSecret { get; init; }
 
-    /// <summary>The only peers with which this one exchanges anything over a network; none, if all may (<c>hypertoken.allowed-peers</c>).</summary>
+    /// <summary>The only peers that may link to this peer over a network; empty to allow all (<c>hypertoken.allowed-peers</c>).</summary>
     public IReadOnlyList<PeerId> AllowedPeers { get; init; } = [];
 
-    /// <summary>The file that keeps the claims of this process's peers over a restart; null for none (<c>hypertoken.claims.file</c>).</summary>
+    /// <summary>The file that keeps the claims of this process's peers across restarts; null for none (<c>hypertoken.claims.file</c>).</summary>
     public string? ClaimsFile { get; init; }
 
     /// <summary>How long a call of the application waits for its peer's actor (<c>hypertoken.ask-timeout</c>).</summary>
@@ -71,30 +74,30 @@ public sealed record HyperTokenSettings
     /// <summary>The patterns of the topics that travel only to their subscribers (<c>hypertoken.topics.selective</c>).</summary>
     internal IReadOnlyList<string> SelectiveTopics { get; init; } = [];
 
-    /// <summary>The step of the move from Akka.NET's mediator to ours (<c>hypertoken.topics.distributed-pub-sub</c>).</summary>
+    /// <summary>The step of the migration from Akka.NET's mediator (<c>hypertoken.topics.distributed-pub-sub</c>).</summary>
     internal PubSubUse DistributedPubSub { get; init; }
 
-    /// <summary>These settings for a helper peer, or for one of many. The log file belongs to the application's own peer.</summary>
+    /// <summary>A copy for auxiliary peers and for groups of peers, because only the application's own peer may use the log file.</summary>
     internal HyperTokenSettings WithoutLogFile => this with { Log = Log with { Path = null } };
 
-    /// <summary>Whether somebody has set what has no effect any more.</summary>
+    /// <summary>Whether the configuration changes an obsolete setting.</summary>
     internal bool HasOldSettings => Peer.Broadcast.Tree.OfferFirstSilence != new TreeSettings().OfferFirstSilence;
 
     internal SettingWarnings Warnings { get; init; } = SettingWarnings.None;
 
-    /// <summary>The defaults, as they stand in <c>reference.conf</c>.</summary>
+    /// <summary>The defaults from <c>reference.conf</c>.</summary>
     public static Config DefaultConfig { get; } =
         ConfigurationFactory.FromResource<HyperTokenSettings>("HyperToken.reference.conf");
 
     private static BareTimes Times { get; } = new(DefaultConfig);
 
-    /// <summary>Reads settings; what the configuration leaves out has its default.</summary>
-    /// <remarks>In a process with less than 768 MiB of heap, the defaults of large budgets are lower.</remarks>
+    /// <summary>Reads and validates the settings. Missing settings take their defaults.</summary>
+    /// <remarks>In a process with less than 768 MiB of heap, the defaults of large memory budgets are lower.</remarks>
     /// <param name="config">A configuration with or without a section <c>hypertoken</c>.</param>
-    /// <exception cref="HyperTokenConfigurationException">A value is not allowed, or there is no such setting.</exception>
+    /// <exception cref="HyperTokenConfigurationException">A value is invalid, or there is no such setting.</exception>
     public static HyperTokenSettings Create(Config config) => Create(config, MemoryBudgets.Available);
 
-    /// <summary>Reads settings for a process whose heap may grow to so many bytes.</summary>
+    /// <summary>Reads the settings for a process with the given heap limit in bytes.</summary>
     internal static HyperTokenSettings Create(Config config, long memory)
     {
         ArgumentNullException.ThrowIfNull(config);
@@ -123,7 +126,9 @@ public sealed record HyperTokenSettings
         };
     }
 
-    /// <summary>Repair keeps room for the longest message with its headers, or a chunk that is lost could not be sent again.</summary>
+    /// <summary>
+    /// Scales the memory budgets. Repair must still hold the largest message with its headers, or it could not resend a lost chunk.
+    /// </summary>
     private static PeerSettings Fit(PeerSettings peer, MemoryBudgets budgets)
     {
         var (repair, longest) = (peer.Broadcast.Repair, peer.Broadcast.MaxPayloadBytes);
@@ -150,7 +155,7 @@ public sealed record HyperTokenSettings
         return peers.Count == 0 ? Array.Empty<PeerId>() : peers;
     }
 
-    /// <summary>Settings are compared as records, so all empty lists have to be the same.</summary>
+    /// <summary>Settings are compared as records, so all empty lists must be the same instance.</summary>
     private static IReadOnlyList<string> ReadSelective(SettingsReader reader) =>
         reader.List("selective", TopicPattern.Form, static text => TopicPattern.IsValid(text) ? text : null) is [_, ..] patterns ? patterns : Array.Empty<string>();
 
@@ -310,7 +315,7 @@ public sealed record HyperTokenSettings
     };
 }
 
-/// <summary>The steps in which a running cluster moves away from DistributedPubSub, the last one first.</summary>
+/// <summary>The steps of migrating a running cluster from DistributedPubSub, in reverse order.</summary>
 internal enum PubSubUse
 {
     Off,

@@ -4,8 +4,8 @@ using Akka.Dispatch;
 namespace HyperToken.Configuration;
 
 /// <summary>
-/// Runs actors in the order in which they got work, on the thread pool. Akka.NET's default executor runs the actor that was told last
-/// first: a broadcast then goes its longest way first, and uses up its hops before it has reached everybody.
+/// Runs actors on the thread pool in the order in which they were scheduled. Akka.NET's default executor runs the most recently scheduled
+/// actor first: a broadcast then takes its longest path first, and uses up its hop limit before it reaches every peer.
 /// </summary>
 /// <remarks>Named in <c>reference.conf</c>, and created by Akka.NET.</remarks>
 internal sealed class InTurnExecutor : ExecutorServiceConfigurator

@@ -3,63 +3,66 @@ using HyperToken.Links;
 
 namespace HyperToken.Configuration;
 
-/// <summary>What a link may hold and how long it may take (<c>hypertoken.links</c> and <c>hypertoken.link</c>).</summary>
+/// <summary>The queue limits and time-outs of links (<c>hypertoken.links</c> and <c>hypertoken.link</c>).</summary>
 public sealed record LinkSettings
 {
-    /// <summary>What carries the frames between the peers of a process (<c>hypertoken.links</c>).</summary>
+    /// <summary>How peers in the same process are linked (<c>hypertoken.links</c>).</summary>
     public required LinkKind Kind { get; init; }
 
-    /// <summary>Payload frames that wait for one link at most; then the oldest is dropped. 2 to 1,000,000.</summary>
+    /// <summary>The maximum number of payload frames queued for one link: 2 to 1,000,000. A full queue drops its oldest frame.</summary>
     public required int QueueFrames { get; init; }
 
-    /// <summary>Bytes of payload frames that wait for one link at most; a single longer one may wait alone.</summary>
+    /// <summary>The maximum bytes of payload frames queued for one link. An empty queue accepts one larger frame.</summary>
     public required int QueueBytes { get; init; }
 
-    /// <summary>Control frames that wait for one link at most; one more, and the link has failed. 16 to 1,000,000.</summary>
+    /// <summary>The maximum number of control frames queued for one link: 16 to 1,000,000. An overflow fails the link.</summary>
     public required int ControlFrames { get; init; }
 
-    /// <summary>Bytes of control frames that wait for one link at most; a single longer one may wait alone.</summary>
+    /// <summary>The maximum bytes of control frames queued for one link. An empty queue accepts one larger frame.</summary>
     public required int ControlBytes { get; init; }
 
-    /// <summary>Bytes written before they are flushed, about.</summary>
+    /// <summary>The approximate number of bytes written between flushes.</summary>
     public required int BatchBytes { get; init; }
 
-    /// <summary>Bytes a pipe holds before its writer waits.</summary>
+    /// <summary>The number of bytes that a pipe buffers before its writer waits.</summary>
     public required int PipeBytes { get; init; }
 
     /// <inheritdoc cref="Overlay.Peer.PeerSettings.IsInClosedCluster"/>
     internal bool IsInClosedCluster { get; init; }
 
-    /// <summary>Frames of one link in its peer's mailbox at most; then nothing more is read. 1 to 1,000,000.</summary>
+    /// <summary>The maximum number of frames from one link in the peer's mailbox: 1 to 1,000,000. Reading pauses at the limit.</summary>
     public required int InFlightFrames { get; init; }
 
-    /// <summary>Bytes of one link in its peer's mailbox at most; a single longer frame may be there alone.</summary>
+    /// <summary>The maximum bytes from one link in the peer's mailbox. A larger frame is accepted if it is the only one.</summary>
     public required int InFlightBytes { get; init; }
 
     /// <summary>
-    /// A link over a byte stream that nothing has used for so long is closed, up to a quarter later; see <see cref="Overlay.Peer.IdleLinks"/>.
+    /// A link over a byte stream closes after being idle for this long, or up to a quarter longer; see
+    /// <see cref="Overlay.Peer.IdleLinks"/>.
     /// </summary>
     public required TimeSpan IdleTimeout { get; init; }
 
-    /// <summary>A link whose other side has not said who it is by then is closed.</summary>
+    /// <summary>The time-out for the other side of a new link to identify itself.</summary>
     public required TimeSpan HandshakeTimeout { get; init; }
 
-    /// <summary>How long a link that closes in order may take to send what still waits.</summary>
+    /// <summary>The time-out for a link to send its queued frames and close gracefully.</summary>
     public required TimeSpan CloseTimeout { get; init; }
 
-    /// <summary>Connections over a network that are being opened at once, 1 to 10,000.</summary>
+    /// <summary>The maximum number of concurrent outgoing connection attempts: 1 to 10,000.</summary>
     public required int MaxDials { get; init; }
 
-    /// <summary>Peers that wait to be dialled at most; beyond it, sending to another fails. 0 to 100,000.</summary>
+    /// <summary>
+    /// The maximum number of queued connection attempts: 0 to 100,000. At the limit, sending to further peers without a link fails.
+    /// </summary>
     public required int MaxWaitingDials { get; init; }
 
-    /// <summary>How often a silent connection over a network is asked whether it is still there, and how long its answer may take.</summary>
+    /// <summary>The time after which a silent network connection is pinged, and the time-out for the response.</summary>
     public required TimeSpan KeepAlive { get; init; }
 
     /// <summary>Whether links over a network use TLS.</summary>
     internal EncryptionPolicy Encryption { get; init; } = EncryptionPolicy.On;
 
-    /// <summary>The versions of TLS to offer; none leaves them to the system. Tests force TLS 1.2 with it.</summary>
+    /// <summary>The versions of TLS to offer; <c>None</c> lets the operating system choose. Tests force TLS 1.2 with it.</summary>
     internal SslProtocols TlsVersions { get; init; }
 
     /// <summary>The port for direct links between members of a cluster: 0 for any, or null if Akka.Remote carries all links.</summary>

@@ -1,6 +1,8 @@
 namespace HyperToken.Configuration;
 
-/// <summary>Carries warnings from reading settings, where there is no log, to their first use.</summary>
+/// <summary>
+/// Holds warnings about settings until the settings are first used, because no logger is available while they are parsed.
+/// </summary>
 internal sealed record SettingWarnings(IReadOnlyList<BareTime> Times)
 {
     public static SettingWarnings None { get; } = new([]);
@@ -11,7 +13,7 @@ internal sealed record SettingWarnings(IReadOnlyList<BareTime> Times)
             log.WarnOf(time.Path + time.WithUnit, time.Warning(time.Path));
     }
 
-    /// <summary>Settings are compared as records, and their spelling must not count.</summary>
+    /// <summary>Warnings must not affect the equality of the settings records that hold them.</summary>
     public bool Equals(SettingWarnings? other) => other is not null;
 
     public override int GetHashCode() => 0;

@@ -4,10 +4,10 @@ using HyperToken.UserInput;
 
 namespace HyperToken.Configuration;
 
-/// <summary>Reads settings below one path, and refuses those outside their range by name.</summary>
+/// <summary>Reads and validates the settings under one path. An error names the invalid setting.</summary>
 internal sealed class SettingsReader
 {
-    /// <summary>Each accepted secret costs every handshake a little.</summary>
+    /// <summary>Each accepted secret adds work to every handshake.</summary>
     public const int MaxSecrets = 8;
 
     private readonly Config _config;
@@ -32,31 +32,33 @@ internal sealed class SettingsReader
             ? value
             : throw Wrong(name, $"a duration from {Describe(min)} to {Describe(max)}");
 
-    /// <summary>A number, or what the word <c>default</c> stands for.</summary>
+    /// <summary>A number, or the given fallback for the word <c>default</c>.</summary>
     public int Int(string name, int min, int max, int byDefault) => IsDefault(name) ? byDefault : Int(name, min, max);
 
     /// <summary>A number, or null for the word <c>default</c>.</summary>
     public int? IntOrDefault(string name, int min, int max) => IsDefault(name) ? null : Int(name, min, max);
 
-    /// <summary>The same, and null too if the number is that of <c>reference.conf</c> and not the user's.</summary>
+    /// <summary>A number that the user has set; null for the word <c>default</c> or a value inherited from <c>reference.conf</c>.</summary>
     public int? IntIfSet(string name, int min, int max) =>
         IsSet(_config, HyperTokenSettings.DefaultConfig, PathOf(name)) ? IntOrDefault(name, min, max) : null;
 
-    /// <summary>Merged configurations share their values, so this also tells a user's value from an equal default.</summary>
+    /// <summary>
+    /// Merged configurations share value instances, so comparing references detects even a user's value that equals the default.
+    /// </summary>
     public static bool IsSet(Config config, Config defaults, string path) =>
         config.HasPath(path) && !ReferenceEquals(config.GetValue(path), defaults.GetValue(path));
 
-    /// <summary>A duration, or what the word <c>default</c> stands for.</summary>
+    /// <summary>A duration, or the given fallback for the word <c>default</c>.</summary>
     public TimeSpan Duration(string name, TimeSpan min, TimeSpan max, TimeSpan byDefault) =>
         IsDefault(name) ? byDefault : Duration(name, min, max);
 
-    /// <summary>A number, or what the word <c>default</c> stands for.</summary>
+    /// <summary>A number, or the given fallback for the word <c>default</c>.</summary>
     public double Number(string name, double min, double max, double byDefault) => NumberOrDefault(name, min, max) ?? byDefault;
 
     /// <summary>Returns null for <c>default</c>.</summary>
     public double? NumberOrDefault(string name, double min, double max) => IsDefault(name) ? null : Number(name, min, max);
 
-    /// <summary>One of these words.</summary>
+    /// <summary>One of the allowed words.</summary>
     public string Name(string name, params string[] allowed) =>
         allowed.FirstOrDefault(known => known == Text(name)) ?? throw Wrong(name, string.Join(", ", allowed));
 
@@ -75,10 +77,10 @@ internal sealed class SettingsReader
             : throw Wrong(name, string.Create(CultureInfo.InvariantCulture, $"a number from {min} to {max}"));
     }
 
-    /// <summary>A list. A single text is a list of one.</summary>
+    /// <summary>A list. A single string counts as a list with one entry.</summary>
     /// <param name="name">The setting.</param>
-    /// <param name="allowed">What an entry may be.</param>
-    /// <param name="read">Returns an entry in its usual form, or null if it is not allowed.</param>
+    /// <param name="allowed">Describes the valid entries, for the error message.</param>
+    /// <param name="read">Returns the normalized entry, or null if it is invalid.</param>
     public IReadOnlyList<string> List(string name, string allowed, Func<string, string?> read)
     {
         var value = _config.GetValue(PathOf(name));
@@ -86,10 +88,13 @@ internal sealed class SettingsReader
         return [.. entries.Where(entry => !string.IsNullOrEmpty(entry)).Select(entry => read(entry) ?? throw new HyperTokenConfigurationException(PathOf(name), $"'{entry}'", allowed))];
     }
 
-    /// <summary>A text that nobody may see, so that messages do not repeat it; null if it is empty.</summary>
+    /// <summary>A secret, or null if the setting is empty. Error messages never include the value.</summary>
     public string? Secret(string name, int minLength) => Text(name) is { Length: > 0 } text ? CheckSecret(name, text, minLength) : null;
 
-    /// <summary>One secret or several. Spaces part them as a list does, because an environment variable may hold a secret that looks like a list.</summary>
+    /// <summary>
+    /// One or more secrets, as a list or separated by spaces. Environment variables need spaces, because a secret itself may look like a
+    /// list.
+    /// </summary>
     public IReadOnlyList<string> Secrets(string name, int minLength)
     {
         string[] secrets = [.. List(name, "", static text => text).SelectMany(text => text.Split(' ')).Select(text => CheckSecret(name, text, minLength))];
@@ -129,7 +134,7 @@ internal sealed class SettingsReader
         return null;
     }
 
-    /// <summary>Reads a number with an everyday unit, or in another form that HOCON allows. Returns null if it is missing or neither.</summary>
+    /// <summary>Parses a number with a common unit, or in any form that HOCON allows. Returns null if it is missing or invalid.</summary>
     private TValue? Quantity<TValue>(string name, Func<string, TValue?> readText, Func<string, TValue?> readPath)
         where TValue : struct
     {

@@ -2,15 +2,15 @@ using HyperToken.Overlay.Supernode;
 
 namespace HyperToken.Configuration;
 
-/// <summary>
-/// Reads <c>hypertoken.supernode</c>: a preset, and what differs from it. A key that says <c>default</c> has the preset's value.
-/// </summary>
+/// <summary>Reads <c>hypertoken.supernode</c>: a preset and its overrides. A key set to <c>default</c> takes the preset's value.</summary>
 internal static class SupernodeSection
 {
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
     private static readonly SupernodeSettings Usual = new();
 
-    /// <summary>Stands in for the defaults of times, which <c>reference.conf</c> leaves to the preset. Null for other settings.</summary>
+    /// <summary>
+    /// Returns the standard value of a duration that <c>reference.conf</c> leaves to the preset, or null for any other setting.
+    /// </summary>
     public static TimeSpan? UsualTimeOf(string path) => path switch
     {
         "hypertoken.supernode.min-uptime" => Usual.Minima.MinUptime,

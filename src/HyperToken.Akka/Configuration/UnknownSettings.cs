@@ -3,15 +3,15 @@ using Akka.Configuration.Hocon;
 
 namespace HyperToken.Configuration;
 
-/// <summary>Finds settings that do not exist: most of them are misspelt, and would do nothing.</summary>
+/// <summary>Rejects unknown settings. Most are misspellings, which would otherwise be ignored silently.</summary>
 internal static class UnknownSettings
 {
-    /// <summary>Looks through a section and those in it.</summary>
-    /// <param name="config">What the user has configured, with the defaults below it or not.</param>
-    /// <param name="reference">The defaults, with everything there is.</param>
-    /// <param name="path">The section, which the defaults have.</param>
-    /// <param name="others">What in it is not ours to check.</param>
-    /// <exception cref="HyperTokenConfigurationException">There is one.</exception>
+    /// <summary>Checks a section and its subsections.</summary>
+    /// <param name="config">The user's configuration, with or without the defaults as a fallback.</param>
+    /// <param name="reference">The defaults, which list every known setting.</param>
+    /// <param name="path">The section's path. It must exist in the defaults.</param>
+    /// <param name="others">The keys in the section that other components validate.</param>
+    /// <exception cref="HyperTokenConfigurationException">The section contains an unknown setting.</exception>
     public static void Refuse(Config config, Config reference, string path, params string[] others)
     {
         var known = SectionOf(reference, path)!;
@@ -42,7 +42,7 @@ internal static class UnknownSettings
         }
     }
 
-    /// <summary>Names the section that has such a setting, as <c>link</c> has for <c>links.encryption</c>.</summary>
+    /// <summary>Suggests the section that has the setting, such as <c>link</c> for <c>links.encryption</c>.</summary>
     private static string SectionMeant(HoconObject written, HoconObject known, string path) =>
         written.Items.Keys.FirstOrDefault() is { } setting && known.Items.FirstOrDefault(each => each.Value.GetObject()?.Items.ContainsKey(setting) == true).Key is { } section
             ? $", or write {path}.{section}.{setting}"

@@ -7,9 +7,9 @@ public sealed record AutoRoutingThresholds
 {
     private static readonly StrategyThresholds Defaults = new();
 
-    /// <summary>From this many peers on, the network uses supernodes if it has stable peers. Smaller networks are a full mesh. 2 to 10,000,000, default 50.</summary>
+    /// <summary>With at least this many peers, the network uses supernodes if it has stable peers. Smaller networks are a full mesh. 2 to 10,000,000, default 50.</summary>
     public int SupernodeThreshold { get; init; } = Defaults.Supernode;
 
-    /// <summary>From this many peers on, the network uses Kademlia: <see cref="SupernodeThreshold"/> to 10,000,000, default 100.</summary>
+    /// <summary>With at least this many peers, the network uses Kademlia: <see cref="SupernodeThreshold"/> to 10,000,000, default 100.</summary>
     public int KademliaThreshold { get; init; } = Defaults.Kademlia;
 }

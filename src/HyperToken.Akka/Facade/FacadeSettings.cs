@@ -5,7 +5,9 @@ using HyperToken.Configuration;
 
 namespace HyperToken;
 
-/// <summary>Puts the options of a <see cref="RoutedPeerManager"/> on top of a configuration, so that they are checked like all other settings.</summary>
+/// <summary>
+/// Merges the options of a <see cref="RoutedPeerManager"/> into a configuration, so that they are validated like all other settings.
+/// </summary>
 internal sealed class FacadeSettings
 {
     /// <summary>Maps the path of each setting to the option that it comes from.</summary>
@@ -27,7 +29,7 @@ internal sealed class FacadeSettings
     /// <summary>Returns the settings of a manager's peer.</summary>
     /// <param name="options">The options, which override the configuration.</param>
     /// <param name="config">A configuration with or without a section <c>hypertoken</c>.</param>
-    /// <exception cref="HyperTokenConfigurationException">A value is not allowed. The message names the option, if the value comes from one.</exception>
+    /// <exception cref="HyperTokenConfigurationException">A value is invalid. The message names the option, if the value comes from one.</exception>
     public static HyperTokenSettings Of(RoutedPeerManagerOptions options, Config config)
     {
         var overlay = new FacadeSettings(options);
@@ -76,7 +78,7 @@ internal sealed class FacadeSettings
         var path = $"hypertoken.{setting}";
         _options.Add(path, option);
 
-        // With quotes, a value that is no number or duration is reported as a wrong value, and not as a syntax error.
+        // Quote the value, so that a malformed number or duration is reported as an invalid value, not as a syntax error.
         _hocon.AppendLine(CultureInfo.InvariantCulture, $"{path} = \"{value}\"");
     }
 

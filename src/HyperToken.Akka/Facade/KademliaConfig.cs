@@ -10,7 +10,7 @@ public sealed record KademliaConfig
     /// <summary>How many contacts a bucket holds and a lookup returns: 1 to 255, default 20. Unless it is set, lookups adapt it.</summary>
     public int K { get => ChosenK ?? Defaults.K; init => ChosenK = value; }
 
-    /// <summary>How many queries a lookup has under way at once: 1 to 32, default 3. Unless it is set, lookups adapt it.</summary>
+    /// <summary>How many queries a lookup has in flight: 1 to 32, default 3. Unless it is set, lookups adapt it.</summary>
     public int Alpha { get => ChosenAlpha ?? Defaults.Alpha; init => ChosenAlpha = value; }
 
     /// <summary>How long a bucket may go unused before the peer refreshes it: 1 s to 7 d, default 1 h.</summary>

@@ -6,7 +6,7 @@ using HyperToken.Seeds;
 
 namespace HyperToken;
 
-/// <summary>Runs a manager's peer from one connection to the next disconnection. Open it once; close it at any time, even twice.</summary>
+/// <summary>Runs a manager's peer from connect to disconnect. Open it only once. Closing is safe at any time, and more than once.</summary>
 internal sealed class PeerSession
 {
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -29,14 +29,14 @@ internal sealed class PeerSession
         return await _keeper.Tried.ConfigureAwait(false);
     }
 
-    /// <summary>Lets the peer leave its network, and waits until all events so far have been handled.</summary>
+    /// <summary>Leaves the network, and waits until all events so far have been handled.</summary>
     public async Task CloseAsync()
     {
         await _started.Task.ConfigureAwait(false);
         if (_peer is not { } peer)
             return;
 
-        // A keeper that starts later finds that the peer has stopped, and ends.
+        // A seed keeper that starts after this point ends by itself when the peer has stopped.
         if (_keeper is { } keeper)
             await keeper.DisposeAsync().ConfigureAwait(false);
 

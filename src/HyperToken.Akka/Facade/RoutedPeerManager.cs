@@ -10,9 +10,9 @@ using HyperToken.Seeds;
 namespace HyperToken;
 
 /// <summary>
-/// The simple way to use a peer: options, a few calls, and .NET events. <see cref="Peer"/> offers everything else. Any thread may call it. A manager starts
-/// disconnected. While it is, calls that need a peer fail with <see cref="InvalidOperationException"/>; otherwise they fail like those of
-/// <see cref="HyperTokenPeer"/>.
+/// A simple, thread-safe facade for a peer: options, a few methods, and .NET events. <see cref="Peer"/> exposes the full API. A manager
+/// starts disconnected. While it is disconnected, calls that need a peer throw <see cref="InvalidOperationException"/>; otherwise they fail
+/// like those of <see cref="HyperTokenPeer"/>.
 /// </summary>
 /// <remarks>
 /// Events are raised one at a time, in order, on any thread. A handler may call any method here. If it throws, the exception is logged and the other
@@ -30,10 +30,12 @@ public sealed class RoutedPeerManager : IAsyncDisposable
     private PeerSession? _session;
     private volatile bool _isDisposed;
 
-    /// <summary>Checks the options. The peer starts with <see cref="ConnectAsync"/>.</summary>
+    /// <summary>Validates the options. The peer starts with <see cref="ConnectAsync"/>.</summary>
     /// <param name="system">The actor system in which the peer will run.</param>
-    /// <param name="options">The options; left out, all have their defaults.</param>
-    /// <exception cref="HyperTokenConfigurationException">A value is not allowed. The message names the option or setting, and says which values are.</exception>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <exception cref="HyperTokenConfigurationException">
+    /// A value is invalid. The message names the option or setting, and the allowed values.
+    /// </exception>
     public RoutedPeerManager(ActorSystem system, RoutedPeerManagerOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(system);
@@ -57,13 +59,13 @@ public sealed class RoutedPeerManager : IAsyncDisposable
     /// <summary>Raised once for every message to this peer or to all peers.</summary>
     public event EventHandler<MessageReceived>? MessageReceived;
 
-    /// <summary>Raised when a link to another peer opens. After a crash the own peer opens its links again, and this is raised for each.</summary>
+    /// <summary>Raised when a link to another peer opens. After a crash the local peer reopens its links, which raises the event for each link.</summary>
     public event EventHandler<Contact>? PeerConnected;
 
     /// <summary>Raised when the link to another peer closes. That peer may still be running.</summary>
     public event EventHandler<Contact>? PeerDisconnected;
 
-    /// <summary>Raised when the peer follows another strategy, because the application chose it or the network's size has changed.</summary>
+    /// <summary>Raised when the peer switches to another strategy, because the application chose it or the network's size has changed.</summary>
     public event EventHandler<PeerStrategyChanged>? StrategyChanged;
 
     /// <summary>Raised when the peer gets another role, in a network of supernodes and leaves.</summary>
@@ -82,24 +84,24 @@ public sealed class RoutedPeerManager : IAsyncDisposable
     public RoutingStrategy CurrentStrategy => Peer?.Strategy ?? _options.RoutingStrategy;
 
     /// <summary>
-    /// Starts the peer and joins a network through the <see cref="RoutedPeerManagerOptions.Url"/> or through bootstrap peers. With neither, the peer is the
-    /// first of its network. Events may be raised before the task ends. If the relay goes away, the manager dials it again, after longer and longer pauses,
-    /// until the relay is back or the manager disconnects.
+    /// Starts the peer and joins a network through the <see cref="RoutedPeerManagerOptions.Url"/> or through bootstrap peers. With neither,
+    /// the peer starts a new network. Events may be raised before the task completes. If the connection to the relay is lost, the manager
+    /// retries with back-off until it succeeds or is disconnected.
     /// </summary>
-    /// <param name="seeds">The bootstrap peers: the <see cref="HyperTokenPeer.Contact"/> of each. None with a URL.</param>
-    /// <returns>How many peers it found. If that is none, the manager is connected all the same, and the peer keeps trying.</returns>
+    /// <param name="seeds">The bootstrap peers: the <see cref="HyperTokenPeer.Contact"/> of each. Must be empty if a URL is set.</param>
+    /// <returns>The number of peers found. If it is zero, the manager still counts as connected, and the peer keeps retrying.</returns>
     /// <exception cref="ArgumentException">There are both bootstrap peers and a URL.</exception>
     /// <exception cref="InvalidOperationException">The manager is connected or still disconnecting, or the actor system already runs a peer with this id.</exception>
     public async Task<JoinCompleted> ConnectAsync(params IReadOnlyList<Contact> seeds)
     {
         ArgumentNullException.ThrowIfNull(seeds);
         if (_relay is not null && seeds.Count > 0)
-            throw new ArgumentException($"The manager joins through its {nameof(_options.Url)}; it takes no contacts beside it.", nameof(seeds));
+            throw new ArgumentException($"The manager joins through its {nameof(_options.Url)}, so it accepts no bootstrap peers.", nameof(seeds));
 
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         var session = new PeerSession();
         if (Interlocked.CompareExchange(ref _session, session, null) is not null)
-            throw new InvalidOperationException("The manager is connected already, or not quite disconnected.");
+            throw new InvalidOperationException("The manager is already connected, or is still disconnecting.");
 
         try
         {
@@ -115,7 +117,7 @@ public sealed class RoutedPeerManager : IAsyncDisposable
         }
     }
 
-    /// <summary>Leaves the network and stops the peer. The task ends when all events so far have been raised. Does nothing while disconnected.</summary>
+    /// <summary>Leaves the network and stops the peer. The task completes when all events so far have been raised. Does nothing while disconnected.</summary>
     public async Task DisconnectAsync()
     {
         if (Volatile.Read(ref _session) is { } session)
@@ -125,19 +127,19 @@ public sealed class RoutedPeerManager : IAsyncDisposable
     /// <summary>Publishes a message to every peer.</summary>
     /// <param name="type">The application's name for the kind of message, at most 256 characters.</param>
     /// <param name="payload">The content, at most <c>hypertoken.broadcast.max-payload</c>. Must not be changed afterwards.</param>
-    /// <returns>Its id, and to how many neighbours it was sent. To count all peers it reaches, use <see cref="HyperTokenPeer.BroadcastAcknowledgedAsync"/>.</returns>
+    /// <returns>The message's id, and the number of neighbours it was sent to. To count all peers it reaches, use <see cref="HyperTokenPeer.BroadcastAcknowledgedAsync"/>.</returns>
     /// <exception cref="ArgumentException">Type or payload is too long.</exception>
-    /// <exception cref="PeerBusyException">The message was not published, because too many earlier ones wait.</exception>
+    /// <exception cref="PeerBusyException">The message was not published, because too many earlier messages are queued.</exception>
     public Task<BroadcastReceipt> BroadcastAsync(string type, ReadOnlyMemory<byte> payload) =>
         Connected().BroadcastAsync(type, payload);
 
-    /// <summary>Sends a message to one peer. Other peers pass it on if this one does not know the receiver.</summary>
+    /// <summary>Sends a message to one peer. Other peers forward it if this peer does not know the receiver.</summary>
     /// <param name="target">The receiver.</param>
     /// <param name="type">The application's name for the kind of message, at most 256 characters.</param>
     /// <param name="payload">The content, at most <c>hypertoken.broadcast.max-payload</c>. Must not be changed afterwards.</param>
     /// <returns>
     /// Whether the message arrived; known after <c>hypertoken.route.timeout</c> at the latest. If the payload is longer than
-    /// <c>hypertoken.broadcast.max-whole</c>, that time counts for each chunk of it.
+    /// <c>hypertoken.broadcast.max-whole</c>, the time-out applies to each chunk.
     /// </returns>
     /// <exception cref="ArgumentException">Type or payload is too long.</exception>
     public Task<SendOutcome> SendToPeerAsync(PeerId target, string type, ReadOnlyMemory<byte> payload) =>
@@ -149,7 +151,7 @@ public sealed class RoutedPeerManager : IAsyncDisposable
         Connected().SendToClientAsync(clientId, type, payload);
 
     /// <summary>Switches to another strategy until the next connection, without losing or repeating a message.</summary>
-    /// <param name="strategy">The strategy. With <see cref="RoutingStrategy.Auto"/> the peer picks one that suits the network's size, again and again.</param>
+    /// <param name="strategy">The strategy. With <see cref="RoutingStrategy.Auto"/> the peer picks the strategy that suits the network's current size.</param>
     /// <exception cref="ArgumentOutOfRangeException">There is no such strategy.</exception>
     /// <exception cref="InvalidOperationException">The manager is not connected, or it joined through a URL and so follows its relay.</exception>
     public Task SwitchStrategyAsync(RoutingStrategy strategy)
@@ -160,11 +162,11 @@ public sealed class RoutedPeerManager : IAsyncDisposable
         return Connected().SwitchStrategyAsync(strategy);
     }
 
-    /// <summary>Returns the peer's figures.</summary>
+    /// <summary>Returns the peer's statistics.</summary>
     public async Task<RoutingStats> GetRoutingStatsAsync() =>
         RoutingStats.Of(await Connected().InspectAsync().ConfigureAwait(false));
 
-    /// <summary>Disconnects for good.</summary>
+    /// <summary>Disconnects. The manager cannot be used afterwards.</summary>
     public async ValueTask DisposeAsync()
     {
         _isDisposed = true;

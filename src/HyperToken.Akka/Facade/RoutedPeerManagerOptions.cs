@@ -17,8 +17,8 @@ public sealed record RoutedPeerManagerOptions
     public string? Url { get; init; }
 
     /// <summary>
-    /// The key that gives the peer its id and proves it, with a <see cref="Url"/>. Keep it until the manager is disposed. By default, the manager makes a
-    /// new one. <see cref="KeyFile"/> keeps a key over restarts.
+    /// The key that determines and proves the peer's id when <see cref="Url"/> is set. Do not dispose it before the manager. By default,
+    /// the manager generates a key. <see cref="KeyFile"/> preserves a key across restarts.
     /// </summary>
     public KeyPair? Keys { get; init; }
 

@@ -4,17 +4,19 @@ using HyperToken.Peers;
 
 namespace HyperToken;
 
-/// <summary>The figures of a <see cref="RoutedPeerManager"/> at one moment. It counts from the start of its peer, and again from 0 after a crash.</summary>
-/// <param name="Strategy">The strategy it follows; <see cref="RoutingStrategy.Auto"/> until it has chosen one.</param>
+/// <summary>
+/// A snapshot of the statistics of a <see cref="RoutedPeerManager"/>. Counters start at 0 when its peer starts or restarts after a crash.
+/// </summary>
+/// <param name="Strategy">The strategy that the peer follows; <see cref="RoutingStrategy.Auto"/> until it has chosen one.</param>
 /// <param name="Role">Its role; null if peers have no roles.</param>
 /// <param name="ConnectedPeers">Peers to which it has an open link.</param>
 /// <param name="KnownPeers">Contacts in its routing table; a leaf has none.</param>
 /// <param name="EstimatedPeers">Its estimate of the network's size, itself included; 0 while it has none.</param>
 /// <param name="MessagesSent">Broadcasts it has published.</param>
-/// <param name="MessagesReceived">Messages delivered to the application, including those for this peer alone.</param>
+/// <param name="MessagesReceived">Messages delivered to the application, including direct messages.</param>
 /// <param name="PayloadsSent">Broadcast frames sent, both its own and forwarded ones.</param>
-/// <param name="PayloadsReceived">Broadcast frames received, including copies.</param>
-/// <param name="Duplicates">Copies received, which the application does not get again.</param>
+/// <param name="PayloadsReceived">Broadcast frames received, including duplicates.</param>
+/// <param name="Duplicates">Duplicates received. They are not delivered to the application.</param>
 /// <param name="BytesSent">Bytes of all frames sent over its links.</param>
 /// <param name="BytesReceived">Bytes of all frames received over its links.</param>
 /// <param name="StrategyChanges">How often it has changed its strategy, not counting its first choice.</param>

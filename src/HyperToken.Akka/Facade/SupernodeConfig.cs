@@ -10,19 +10,21 @@ public sealed record SupernodeConfig
     /// <summary>How long a peer must have run before it offers itself as a supernode: 0 to 365 d, default 1 h.</summary>
     public TimeSpan MinUptime { get; init; } = Defaults.Minima.MinUptime;
 
-    /// <summary>How many bytes a second a peer must be able to send before it offers itself: 0 to 10^12, default 500,000.</summary>
+    /// <summary>The minimum bytes per second that a peer must be able to send to become a supernode: 0 to 10^12, default 500,000.</summary>
     public double MinBandwidth { get; init; } = Defaults.Minima.MinBandwidth;
 
-    /// <summary>How many links a peer must have before it offers itself: 0 to 10,000, default 10.</summary>
+    /// <summary>The minimum number of links for a peer to become a supernode: 0 to 10,000, default 10.</summary>
     public int MinConnections { get; init; } = Defaults.Minima.MinConnections;
 
-    /// <summary>How many leaves get their messages from one supernode, which refers further leaves to others: 1 to 10,000, default 100.</summary>
+    /// <summary>
+    /// The maximum number of leaves that a supernode serves as their primary: 1 to 10,000, default 100. It redirects further leaves.
+    /// </summary>
     public int MaxLeavesPerSupernode { get; init; } = Defaults.MaxLeaves;
 
-    /// <summary>How many supernodes a leaf has, one to bring its messages and the others as standby: 1 to 16, default 3.</summary>
+    /// <summary>The number of supernodes per leaf, one primary and the rest standbys: 1 to 16, default 3.</summary>
     public int TargetSupernodeCount { get; init; } = Defaults.SupernodesPerLeaf;
 
-    /// <summary>Into how many subtrees a supernode divides the mesh for a broadcast: 1 to 255, default 24.</summary>
+    /// <summary>The number of subtrees into which a supernode divides the mesh for a broadcast: 1 to 255, default 24.</summary>
     public int SupernodeGossipFanout { get; init; } = Defaults.MeshFanOut;
 
     /// <summary>How often a peer computes its own score: 100 ms to 1 h, default 60 s.</summary>

@@ -6,7 +6,10 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Links;
 
-/// <summary>Says who may link to a peer. It remembers who came in with which secret, because the rules may change. Any thread may use it.</summary>
+/// <summary>
+/// Decides which peers may link to this peer. It records the id and secret of each connection, because the rules can be reloaded.
+/// Thread-safe.
+/// </summary>
 internal sealed class Admission(HyperTokenSettings settings)
 {
     private static readonly TimeSpan RefusalIsNews = TimeSpan.FromMinutes(1);
@@ -21,12 +24,12 @@ internal sealed class Admission(HyperTokenSettings settings)
     /// <summary>How many handshakes have failed because the two sides have different secrets.</summary>
     public long OtherSecrets => Interlocked.Read(ref _otherSecrets);
 
-    /// <summary>The address of the last of these, if that was within a minute.</summary>
+    /// <summary>The remote address of the latest secret mismatch, if it happened within the last minute.</summary>
     public string? RecentOtherSecret => _lastRefusal is { } last && Environment.TickCount64 - last.At < RefusalIsNews.TotalMilliseconds ? last.RemoteName : null;
 
     public bool Allows(PeerId peer) => _rules.AllowedPeers is var allowed && (allowed.Count == 0 || allowed.Contains(peer));
 
-    /// <summary>Notes a successful handshake. Returns false if the rules have changed against it meanwhile.</summary>
+    /// <summary>Records a successful handshake. Returns false if the rules have changed during the handshake and now reject it.</summary>
     public bool TryAdmit(IByteChannel channel, LinkHandshake handshake)
     {
         var guest = new Guest(handshake.Remote, handshake.ProvenSecret);
@@ -34,7 +37,7 @@ internal sealed class Admission(HyperTokenSettings settings)
         return IsWelcome(guest);
     }
 
-    /// <summary>Whether a connection was admitted, but would no longer be.</summary>
+    /// <summary>Whether the current rules reject a connection that was admitted earlier.</summary>
     public bool IsRevoked(IByteChannel channel) => _guests.TryGetValue(channel, out var guest) && !IsWelcome(guest);
 
     public void OnOtherSecret(string remoteName)
@@ -43,7 +46,7 @@ internal sealed class Admission(HyperTokenSettings settings)
         _lastRefusal = new Refusal(remoteName, Environment.TickCount64);
     }
 
-    /// <summary>Follows the secrets and allowed peers of other settings. Returns the connections that would no longer get in.</summary>
+    /// <summary>Applies new secrets and allowed peers. Returns the connections that the new rules reject.</summary>
     public IByteChannel[] Reload(HyperTokenSettings rules)
     {
         _rules = rules;

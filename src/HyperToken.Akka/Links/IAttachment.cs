@@ -1,12 +1,12 @@
 namespace HyperToken.Links;
 
-/// <summary>Something open between two peers, which must not outlive either.</summary>
+/// <summary>A link or channel between two peers. It must not outlive either peer.</summary>
 internal interface IAttachment
 {
-    /// <summary>Closes it for both sides; the other side finds out. A second call does nothing.</summary>
+    /// <summary>Closes the connection for both sides. A second call does nothing.</summary>
     void Close(LinkCloseReason reason);
 
-    /// <summary>This peer's record has changed. Sends it to the other side, unless that can see it anyway.</summary>
+    /// <summary>Sends this peer's changed contact record to the other side, unless that side reads it directly.</summary>
     void SelfChanged()
     {
     }

@@ -6,13 +6,13 @@ namespace HyperToken.Links;
 /// <summary>Connects to peers at one kind of address. Both sides prove their ids.</summary>
 internal interface IDialler
 {
-    /// <summary>Whether an address is of this kind.</summary>
+    /// <summary>Whether this dialler supports the address.</summary>
     bool Reaches(string address);
 
     /// <summary>Connects to a peer and checks its id.</summary>
     /// <param name="address">Where the peer listens.</param>
     /// <param name="expected">The id it must have; null if any peer will do.</param>
-    /// <param name="stop">Ends the attempt early.</param>
-    /// <exception cref="DialException">No peer answers in time, or another one than expected. The message says why.</exception>
+    /// <param name="stop">Cancels the attempt.</param>
+    /// <exception cref="DialException">No peer responds in time, or the peer has an unexpected id. The message says why.</exception>
     Task<(IByteChannel Channel, PeerId Remote)> DialAsync(string address, PeerId? expected, CancellationToken stop);
 }

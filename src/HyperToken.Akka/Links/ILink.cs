@@ -6,12 +6,12 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Links;
 
 /// <summary>
-/// An open channel to one contact. Safe to use from any thread. It never blocks and never holds more than its limits: payload
-/// that it cannot accept is dropped and counted, and when it cannot accept a control frame, it has failed.
+/// An open channel to one contact. It is thread-safe, bounded, and never blocks. When its queue is full, the link drops and counts payload
+/// frames; an overflow of control frames fails the link.
 /// </summary>
 internal interface ILink : IAttachment
 {
-    /// <summary>Who is at the other end.</summary>
+    /// <summary>The peer at the other end.</summary>
     Contact Remote { get; }
 
     /// <summary>Whether frames can still be sent.</summary>
@@ -20,7 +20,7 @@ internal interface ILink : IAttachment
     /// <summary>Whether nothing will be sent or received any more.</summary>
     bool IsEnded { get; }
 
-    /// <summary>Whether this side closed the link because the other sent nonsense; what is still queued from there is dropped.</summary>
+    /// <summary>Whether this side closed the link because of an invalid frame. Pending frames from such a link are dropped.</summary>
     bool IsFaulty { get; }
 
     LinkTrust Trust => LinkTrust.None;
@@ -38,26 +38,29 @@ internal interface ILink : IAttachment
     /// <summary>When the link last carried a frame, in either direction.</summary>
     Instant LastUsed { get; }
 
-    /// <summary>Accepts a frame, to send or to drop it as its limits say; false when the link is closed.</summary>
+    /// <summary>Queues a frame, which the link's limits may drop. Returns false if the link is closed.</summary>
     bool TrySend(in EncodedFrame frame, Instant now);
 
     /// <summary>
-    /// The same for a frame that no other will follow at once. The caller's thread may write it, which is quicker than a wake-up.
+    /// Like <see cref="TrySend"/>, for a frame that is not part of a burst. The caller's thread may write it, which is faster than waking
+    /// the writer.
     /// </summary>
     bool TrySendAlone(in EncodedFrame frame, Instant now) => TrySend(frame, now);
 
-    /// <summary>Whether the publisher may go on; if not, the link calls <paramref name="onRoom"/> when it may, or when the link closes.</summary>
+    /// <summary>
+    /// Whether the publisher may continue. If not, the link calls <paramref name="onRoom"/> when it has capacity again or closes.
+    /// </summary>
     bool HasRoom(Action onRoom);
 
-    /// <summary>The link is in use.</summary>
+    /// <summary>Updates <see cref="LastUsed"/>.</summary>
     void Used(Instant now);
 
-    /// <summary>The peer has taken a frame of this link out of its mailbox: another one may come.</summary>
+    /// <summary>Called when the peer has taken a frame from its mailbox, so that the link may deliver another.</summary>
     void Consumed(in EncodedFrame frame, Instant now);
 
-    /// <summary>The other side has said how it is to be known from now on.</summary>
+    /// <summary>Updates the other side's contact record.</summary>
     void RemoteChanged(Contact contact);
 
-    /// <summary>What the link has carried, and what waits for it.</summary>
+    /// <summary>Returns the link's traffic and queue length.</summary>
     LinkReport Report();
 }

@@ -3,12 +3,12 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Links;
 
 /// <summary>
-/// Finds out whether the other side of a silent TCP connection is still there, as a WebSocket's pings do. TCP's own keep-alive would notice
-/// neither a process that hangs nor a dead one behind a proxy. The link answers these frames itself, so they do not keep it from being idle.
+/// Detects a dead peer on a silent TCP connection, as WebSocket pings do. TCP's own keep-alive detects neither a hung process nor a dead
+/// one behind a proxy. The link responds to probes itself, so they do not reset its idle time-out.
 /// </summary>
 internal sealed class KeepAlive
 {
-    /// <summary>The number of looks in <c>hypertoken.link.keep-alive</c>.</summary>
+    /// <summary>The number of checks per <c>hypertoken.link.keep-alive</c>.</summary>
     public const int LooksPerInterval = 2;
 
     public static readonly EncodedFrame Probe = new(new byte[] { FrameCodec.Version, 37 }, default);
@@ -26,7 +26,7 @@ internal sealed class KeepAlive
 
     public static bool Is(in EncodedFrame frame, in EncodedFrame kind) => frame.Head.Span.SequenceEqual(kind.Head.Span);
 
-    /// <param name="signsOfLife">A number that grows whenever something arrives.</param>
+    /// <param name="signsOfLife">The total number of bytes received on the connection.</param>
     public Verdict Look(long signsOfLife)
     {
         (_silentLooks, _signsOfLife) = (signsOfLife == _signsOfLife ? _silentLooks + 1 : 0, signsOfLife);

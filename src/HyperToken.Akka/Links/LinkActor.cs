@@ -7,7 +7,7 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Links;
 
 /// <summary>
-/// Runs one link over a byte stream. It starts reading and writing, and enforces the time limits for the first and the last frame.
+/// Runs one link over a byte stream. It starts reading and writing, and enforces the handshake and close time-outs.
 /// It stops when both directions have ended; stopping it ends the link.
 /// </summary>
 internal sealed class LinkActor : UntypedActor, IWithTimers
@@ -68,7 +68,7 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
             case Late { IsForHello: true } when _link.IsGreeted:
                 break;
             case Late:
-                _log.Debug("The other side took too long to say who it is, or to close the link");
+                _log.Debug("The other side timed out in the handshake, or while closing the link");
                 _link.Close(LinkCloseReason.Gone);
                 break;
             case Look when _link.LookForLife():
@@ -114,7 +114,7 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
     {
         var isSilent = _link.Report().Traffic.BytesIn == _bytesAtDoubt;
         _bytesAtDoubt = null;
-        _log.Debug("Another process has come with the key of the other side, which {Outcome}", isSilent ? "is gone" : "is still there");
+        _log.Debug("Another process has connected with the key of the other side, which {Outcome}", isSilent ? "is gone" : "is still there");
         if (isSilent && _link.IsOpen)
             _link.Close(LinkCloseReason.Gone);
     }
@@ -137,7 +137,7 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
         if (reason == LinkCloseReason.Twin && _link.IsNamed)
             _limits.WarnOfTwin($"{_link.Remote} is connected to another peer that runs with this peer's key, and refuses this one. Give each peer a key file of its own.");
 
-        // The other side keeps reading until our last word arrives, so it gets everything that was sent to it.
+        // The other side keeps reading until our close frame arrives, so it gets everything that was sent to it.
         _link.Close(LinkCloseReason.Excess, reported: reason);
     }
 
@@ -146,30 +146,30 @@ internal sealed class LinkActor : UntypedActor, IWithTimers
     /// <summary>This side has closed the link.</summary>
     internal sealed record Closed(LinkCloseReason Reason) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
-    /// <summary>The other side may have died without a word.</summary>
+    /// <summary>Requests a liveness check, because the other side may have died without closing the link.</summary>
     internal sealed class Doubted : IInternalMessage
     {
         public static readonly Doubted Instance = new();
     }
 
-    /// <summary>The time for a sign of life after <see cref="Doubted"/> is over.</summary>
+    /// <summary>The ping sent after <see cref="Doubted"/> has reached its deadline.</summary>
     private sealed record AnswerDue : IInternalMessage;
 
-    /// <summary>Nothing more comes from the other side.</summary>
+    /// <summary>The incoming stream has ended.</summary>
     private sealed record Read(StreamEnd End) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
-    /// <summary>Nothing more goes to the other side.</summary>
+    /// <summary>The outgoing stream has ended.</summary>
     private sealed class Written : IDeadLetterSuppression, INoSerializationVerificationNeeded
     {
         public static readonly Written Instance = new();
     }
 
-    /// <summary>See whether the other side is still there.</summary>
+    /// <summary>Triggers a keep-alive check.</summary>
     private sealed class Look : IDeadLetterSuppression, INoSerializationVerificationNeeded
     {
         public static readonly Look Instance = new();
     }
 
-    /// <summary>The time for the other side's hello, or for its last word, is over.</summary>
+    /// <summary>The time-out for the other side's hello or close frame has expired.</summary>
     private sealed record Late(bool IsForHello) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 }

@@ -8,7 +8,7 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Links;
 
 /// <summary>
-/// The register of a peer's links: the one link in use for each neighbour. Only <see cref="PeerLinks"/> changes it, inside the peer's
+/// The registry of a peer's links: the one link in use for each neighbour. Only <see cref="PeerLinks"/> changes it, inside the peer's
 /// actor. The core and the peer's children read it, without a lock.
 /// </summary>
 internal sealed class LinkBook : ILinkedContacts
@@ -18,15 +18,17 @@ internal sealed class LinkBook : ILinkedContacts
     private LinkTraffic _closed;
     private (Frame Frame, EncodedFrame Bytes)? _last;
 
-    /// <summary>Sends over the link to this peer, from any actor of the peer; false when there is none, or it has closed.</summary>
+    /// <summary>
+    /// Sends a frame over the link to a peer. Any of this peer's actors may call it. Returns false if there is no open link.
+    /// </summary>
     public bool TrySend(in PeerId to, Frame frame, Instant now) =>
         _links.TryGetValue(to, out var link) && link.IsOpen && link.TrySend(FrameCodec.Encode(frame) with { Decoded = frame }, now);
 
-    /// <summary>The same for the peer's own actor, which sends one broadcast to many.</summary>
+    /// <summary>Like <see cref="TrySend"/>, but reuses the encoding of a broadcast. Only the peer's own actor may call it.</summary>
     public bool Send(in PeerId to, Frame frame, Instant now) =>
         _links.TryGetValue(to, out var link) && link.TrySend(Encode(frame), now);
 
-    /// <summary>Enters a link, in place of an earlier one to the same peer.</summary>
+    /// <summary>Adds a link, replacing any earlier link to the same peer.</summary>
     public void Set(ILink link)
     {
         if (Find(link.Remote.Id) is { } replaced)
@@ -54,7 +56,6 @@ internal sealed class LinkBook : ILinkedContacts
     /// <summary>When each link was last used.</summary>
     public IEnumerable<(Contact Contact, Instant LastUsed)> LastUses => _links.Values.Select(link => (link.Remote, link.LastUsed));
 
-    /// <summary>The link to a peer.</summary>
     public ILink? Find(in PeerId id) => _links.GetValueOrDefault(id);
 
     Contact? ILinkedContacts.Find(in PeerId id) => Find(id)?.Remote;
@@ -70,14 +71,14 @@ internal sealed class LinkBook : ILinkedContacts
     /// <summary>Every link in use.</summary>
     public IReadOnlyList<LinkReport> Report() => [.. _links.Values.Select(link => link.Report())];
 
-    /// <summary>What all links have carried since the peer started, those that are closed included.</summary>
+    /// <summary>Returns the traffic of all links since the peer started, including closed links.</summary>
     public LinkTraffic Total()
     {
         CountEnded();
         return _links.Values.Concat(_closing).Aggregate(_closed, (sum, link) => sum + link.Report().Traffic);
     }
 
-    /// <summary>A link is no longer used; it may still have something to carry.</summary>
+    /// <summary>Keeps a removed link until it ends, because it may still carry traffic that must be counted.</summary>
     private void Retire(ILink link)
     {
         CountEnded();

@@ -1,6 +1,6 @@
 namespace HyperToken.Links;
 
-/// <summary>What carries the frames between the peers of a process.</summary>
+/// <summary>How peers in the same process are linked.</summary>
 public enum LinkKind
 {
     /// <summary>References: a frame goes straight into the other peer's mailbox.</summary>

@@ -18,7 +18,7 @@ internal sealed class LinkReader(ILink link, InProcessEndpoint self, FrameReader
     /// <inheritdoc cref="StreamLink.InFlight"/>
     public int InFlight => _credit.Frames;
 
-    /// <summary>Notes that the peer has taken a frame from its mailbox.</summary>
+    /// <summary>Records that the peer has taken a frame from its mailbox.</summary>
     public void Consumed(in EncodedFrame frame) => _credit.Release(frame.Length);
 
     /// <summary>Ends reading at once.</summary>
@@ -28,8 +28,10 @@ internal sealed class LinkReader(ILink link, InProcessEndpoint self, FrameReader
         _credit.Abort();
     }
 
-    /// <summary>Reads frames, and hands those that it has to the peer whenever it would have to wait.</summary>
-    /// <param name="onHello">Takes the first frame. Returns why the stream ends if that is not the expected hello.</param>
+    /// <summary>Reads frames, and delivers them to the peer as a batch whenever reading would have to wait.</summary>
+    /// <param name="onHello">
+    /// Validates the first frame. Returns null for the expected hello, and otherwise the reason to end the stream.
+    /// </param>
     /// <param name="tryHandle">Returns true for a frame that concerns only the link.</param>
     public async Task<StreamEnd> ReadAsync(Func<EncodedFrame, StreamEnd?> onHello, Func<EncodedFrame, bool> tryHandle)
     {

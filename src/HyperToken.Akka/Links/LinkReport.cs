@@ -3,13 +3,13 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Links;
 
-/// <summary>One open link as it was at one moment. What repair fetched again is counted per peer: it may come over any link.</summary>
-/// <param name="Contact">Who is at the other end.</param>
-/// <param name="Traffic">What it has carried.</param>
-/// <param name="QueuedFrames">Frames that wait for the link; of a direct link, those in the other peer's mailbox.</param>
-/// <param name="QueuedBytes">Their bytes.</param>
+/// <summary>A snapshot of one open link. Repaired messages are counted per peer instead, because they may arrive over any link.</summary>
+/// <param name="Contact">The peer at the other end.</param>
+/// <param name="Traffic">The link's traffic so far.</param>
+/// <param name="QueuedFrames">Frames in the send queue. For a direct link, these are the frames in the other peer's mailbox.</param>
+/// <param name="QueuedBytes">The total size of the queued frames.</param>
 public sealed record LinkReport(Contact Contact, LinkTraffic Traffic, int QueuedFrames, long QueuedBytes)
 {
-    /// <summary>The kind of its connection; null within a process.</summary>
+    /// <summary>The link's transport and encryption; null within a process.</summary>
     internal Carrier? Carrier { get; init; }
 }

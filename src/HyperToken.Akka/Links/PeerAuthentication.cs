@@ -13,11 +13,11 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Links;
 
 /// <summary>
-/// Runs a <see cref="LinkHandshake"/> over a byte stream before a link uses it, and lets in only those who may join. If both sides agree on TLS, it
-/// opens that inside the stream and begins again. As on a link, every frame follows its length.
+/// Runs a <see cref="LinkHandshake"/> over a byte stream before a link uses it, and admits only authorized peers. If both sides agree on
+/// TLS, the handshake is repeated inside TLS. As on a link, every frame is prefixed with its length.
 /// </summary>
 /// <param name="keys">This peer's key.</param>
-/// <param name="settings">Say who may join, and whether to encrypt.</param>
+/// <param name="settings">The settings for admission and encryption.</param>
 internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settings)
 {
     private const string NoProtocol = "it does not speak the overlay's protocol.";
@@ -33,7 +33,7 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
     /// <param name="channel">The stream.</param>
     /// <param name="isDialler">Whether this side has dialled.</param>
     /// <param name="expected">The id of the peer that was dialled; null if any peer will do.</param>
-    /// <param name="limit">Cancelled when the other side has taken too long.</param>
+    /// <param name="limit">Cancelled when the handshake times out.</param>
     /// <returns>The stream for the link, which may be TLS inside the given one, and the id of the other side.</returns>
     /// <exception cref="DialException">The other side has closed the stream, its proof is wrong, or it may not join.</exception>
     /// <exception cref="OperationCanceledException">The other side took too long.</exception>
@@ -67,7 +67,9 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
         }
     }
 
-    /// <summary>Akka.Remote is the cluster's own affair: links over it get TLS only if that is required and it has none.</summary>
+    /// <summary>
+    /// The cluster is responsible for securing Akka.Remote, so its links ask for TLS only if encryption is required and missing.
+    /// </summary>
     private TlsWish WishFor(IByteChannel channel) => settings.Link.Encryption switch
     {
         _ when channel is TlsChannel => TlsWish.Cannot,
@@ -77,7 +79,7 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
         _ => TlsWish.Can,
     };
 
-    /// <summary>Ends when the other side is proven, or when both have agreed on TLS.</summary>
+    /// <summary>Completes when the other side is authenticated, or when both have agreed on TLS.</summary>
     private async Task ExchangeAsync(LinkHandshake handshake, IByteChannel channel, CancellationToken limit)
     {
         _sent.Add(handshake.Challenge);
@@ -86,7 +88,7 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
         if (!Admission.Allows(handshake.Remote))
             throw new DialException($"{channel.RemoteName} is peer {handshake.Remote}, which hypertoken.allowed-peers does not name.");
 
-        // This binds the proofs to the connection. Otherwise somebody between two peers could pass them on from one connection to the other.
+        // Bind the proofs to the TLS connection. Otherwise a man in the middle could relay them between two connections.
         if (channel is TlsChannel tls && tls.Remote != handshake.Remote)
             throw new DialException($"{channel.RemoteName}: {NoKey}");
         if (handshake.AgreesOnTls)
@@ -172,7 +174,7 @@ internal sealed class PeerAuthentication(KeyPair keys, HyperTokenSettings settin
         HandshakeError.OtherNetwork => "it and this peer do not have the same secret. Compare hypertoken.network-secret (--secret-file) of both.",
         HandshakeError.Version => "it speaks no version of the protocol that this peer speaks.",
         HandshakeError.Self => "it is this peer itself.",
-        HandshakeError.WrongPeer => "it is another peer than the one that was dialled.",
+        HandshakeError.WrongPeer => "it is not the peer that was dialled.",
         HandshakeError.BadProof => NoKey,
         _ => NoProtocol,
     };

@@ -15,14 +15,14 @@ using HyperToken.Seeds;
 namespace HyperToken.Links;
 
 /// <summary>
-/// Decides which links a peer uses, enters them in its <see cref="LinkBook"/>, and keeps their number within the budget. It opens direct links,
-/// to peers of the same process, at once: a lookup asks many peers that it has no link to. The transport opens all others.
+/// Decides which links a peer uses, records them in its <see cref="LinkBook"/>, and enforces the link limit. It opens direct links within
+/// the process synchronously, because a lookup queries many peers without a link. The transport opens all other links.
 /// </summary>
-/// <param name="blueprint">What the peer is made from.</param>
+/// <param name="blueprint">The peer's settings and dependencies.</param>
 /// <param name="book">The links in use.</param>
 /// <param name="self">The peer's side of direct links.</param>
 /// <param name="transport">The transport's actor.</param>
-/// <param name="output">Hears of links that open or close, and of frames that could not be sent.</param>
+/// <param name="output">Is notified of opened and closed links, and of frames that could not be sent.</param>
 /// <param name="limits">Warns of two peers with one key, and of links without encryption.</param>
 /// <param name="log">The peer's log.</param>
 internal sealed class PeerLinks(
@@ -38,7 +38,6 @@ internal sealed class PeerLinks(
             Open(to, frame, now);
     }
 
-    /// <summary>Does what a signal to the links asks for.</summary>
     public void Handle(PeerSignal signal, Instant now)
     {
         switch (signal)
@@ -50,7 +49,7 @@ internal sealed class PeerLinks(
                 Close(link, LinkCloseReason.Excess);
                 break;
             case SendQueuesWanted:
-                // Within a process, a queue shows a busy receiver, not a slow line.
+                // Skip in-process links: their queues indicate a busy receiver, not low bandwidth.
                 var queues = book.Report()
                     .Where(report => report.Carrier is not null)
                     .Select(report => new SendQueue(report.Contact.Id, report.Traffic.BytesOut, report.QueuedBytes));
@@ -59,7 +58,9 @@ internal sealed class PeerLinks(
         }
     }
 
-    /// <summary>Uses a new link, unless the one in use is to stay. The core does not notice when one link replaces another.</summary>
+    /// <summary>
+    /// Adopts a new link, unless the existing link takes precedence. The core is not notified when one link replaces another.
+    /// </summary>
     public void OnLinkUp(ILink link, Instant now)
     {
         link.Used(now);
@@ -71,7 +72,7 @@ internal sealed class PeerLinks(
         blueprint.Memory.Parts.OnLinkChanged(link.Remote.Id);
     }
 
-    /// <summary>Forgets a link that has closed. One that was replaced, or never in use, goes silently.</summary>
+    /// <summary>Removes a closed link. The core is not notified if the link was replaced or never in use.</summary>
     public void OnLinkDown(ILink link, LinkCloseReason reason)
     {
         if (link is StreamLink { IsNamed: false } || !book.Remove(link))
@@ -112,7 +113,8 @@ internal sealed class PeerLinks(
         output.Signal(new LinkOpened(link.Remote));
         LogOpening(link);
 
-        // A link that has closed already counts until the peer has read its frames. Its own LinkDown may have come too early.
+        // A link that is already closed stays registered until the peer has read its frames. Send LinkDown again, because the first one may
+        // have arrived before the link was registered.
         if (!link.IsOpen)
             self.Peer.Tell(new PeerActor.LinkDown(link, LinkCloseReason.Excess));
         else if (book.Count > blueprint.Settings.MaxLinks)
@@ -150,7 +152,7 @@ internal sealed class PeerLinks(
                 break;
         }
 
-        // A peer that was killed and is back would be refused until the keep-alive finds its old link dead.
+        // Check the old link now. Otherwise a peer that restarted after a crash would be rejected until the keep-alive times out.
         var isOtherProcess = next.Remote.Address != current.Remote.Address || next.Remote.Sequence > current.Remote.Sequence;
         if (verdict != SecondLink.Verdict.Replaces && isOtherProcess)
             (current as StreamLink)?.Doubt();

@@ -1,12 +1,12 @@
 namespace HyperToken.Links;
 
 /// <summary>
-/// The last challenges that a peer has sent. If it gets one of them back, it talks to itself; if its own id comes with another challenge, somebody
-/// else has its key.
+/// The latest challenges that a peer has sent. If the peer receives one of them, it has dialled itself. If it receives its own id with any
+/// other challenge, another peer has its key.
 /// </summary>
 internal sealed class RecentChallenges
 {
-    /// <summary>More than the handshakes under way at once: see <c>OverlayListenerSettings.MaxHandshakes</c>.</summary>
+    /// <summary>Exceeds the number of concurrent handshakes: see <c>OverlayListenerSettings.MaxHandshakes</c>.</summary>
     private const int Capacity = 256;
 
     private readonly Lock _lock = new();

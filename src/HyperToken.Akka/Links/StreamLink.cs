@@ -11,8 +11,9 @@ using HyperToken.Peers;
 namespace HyperToken.Links;
 
 /// <summary>
-/// One side of a link over a byte stream. Senders put frames into its queue, and a <see cref="LinkActor"/> runs the reading and writing. The first
-/// frame of either side says who it is. The link itself tells its peer <see cref="PeerActor.LinkUp"/> and <see cref="PeerActor.LinkDown"/>.
+/// One side of a link over a byte stream. Senders add frames to its queue, and a <see cref="LinkActor"/> runs the reading and writing. Each
+/// side identifies itself in its first frame, the hello. The link sends <see cref="PeerActor.LinkUp"/> and <see cref="PeerActor.LinkDown"/>
+/// directly to its peer.
 /// </summary>
 internal sealed class StreamLink : ILink, IThreadPoolWorkItem
 {
@@ -40,7 +41,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     /// <param name="channel">The stream. The link owns it from now on.</param>
     /// <param name="self">The peer on this side.</param>
     /// <param name="settings">The limits of the link.</param>
-    /// <param name="maxFrameBytes">The longest frame. The link closes if the other side sends a longer one.</param>
+    /// <param name="maxFrameBytes">The maximum frame size. The link closes if the other side sends a larger frame.</param>
     /// <param name="dialled">The peer that was dialled; null if the other side has dialled.</param>
     /// <param name="proven">The id that the other side has proven; null on a stream within the process.</param>
     public StreamLink(
@@ -67,23 +68,22 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     /// <summary>Whether the other side is a peer of the same actor system.</summary>
     public bool IsWithinSystem => _channel is PipeChannel;
 
-    /// <summary>Whether the other side is known.</summary>
     public bool IsNamed => Volatile.Read(ref _remote) is not null;
 
     /// <summary>Whether the other side's hello has arrived.</summary>
     public bool IsGreeted => _unanswered is null;
 
-    /// <summary>The frames that fail if that hello never arrives; null once it has. Only the transport uses the list.</summary>
+    /// <summary>The frames that fail if the other side's hello never arrives; null once it has. Only the transport uses the list.</summary>
     public List<Frame?>? Unanswered => _unanswered;
 
-    /// <summary>Null until the other side has said hello.</summary>
+    /// <summary>On an incoming link, null until the other side's hello arrives.</summary>
     public Contact? KnownRemote => Volatile.Read(ref _remote);
 
-    public Contact Remote => KnownRemote ?? throw new InvalidOperationException("The other side has not said who it is.");
+    public Contact Remote => KnownRemote ?? throw new InvalidOperationException("The other side has not identified itself.");
 
     public bool IsOpen => Volatile.Read(ref _closed) == 0;
 
-    /// <summary>Whether this side has closed it in order, because it had no more use for it.</summary>
+    /// <summary>Whether this side closed the link gracefully because it did not need it.</summary>
     public bool IsClosedByChoice => Volatile.Read(ref _closed) == ByChoice;
 
     public bool IsEnded => _isEnded;
@@ -94,17 +94,17 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
 
     public Carrier? Carrier => _channel.Carrier;
 
-    /// <summary>Whether <see cref="LookForLife"/> has to be called from time to time.</summary>
+    /// <summary>Whether <see cref="LookForLife"/> has to be called periodically.</summary>
     public bool NeedsKeepAlive => _keepAlive is not null;
 
     public LinkAbilities Abilities { get; private set; }
 
     public Instant LastUsed => new(Volatile.Read(ref _lastUsed));
 
-    /// <summary>Ends when the last byte has been written.</summary>
+    /// <summary>Completes when the last byte has been written.</summary>
     public Task Written => _writer.Ended;
 
-    /// <summary>Ends when reading and writing have both ended.</summary>
+    /// <summary>Completes when reading and writing have both ended.</summary>
     public Task Stopped { get; private set; } = Task.CompletedTask;
 
     /// <summary>How many frames of this link wait in the mailbox of its peer.</summary>
@@ -119,7 +119,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         return TryQueue(frame, now);
     }
 
-    /// <remarks>Only in a cluster: a supernode would write to hundreds of leaves one after the other.</remarks>
+    /// <remarks>Writes inline only in a cluster. Elsewhere, a supernode would write to hundreds of leaves sequentially.</remarks>
     public bool TrySendAlone(in EncodedFrame frame, Instant now)
     {
         if (Trust != LinkTrust.Cluster || !IsOpen)
@@ -133,7 +133,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         return offer != LinkQueue.Offer.Closed;
     }
 
-    /// <summary>Probes a silent other side. Returns false if it has not answered.</summary>
+    /// <summary>Probes the other side if it is silent. Returns false if a probe has timed out.</summary>
     public bool LookForLife()
     {
         var verdict = _keepAlive!.Look(_channel.SignsOfLife!.Value);
@@ -143,7 +143,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         return verdict != KeepAlive.Verdict.Gone;
     }
 
-    /// <summary>Has the link closed unless the other side soon gives a sign of life.</summary>
+    /// <summary>Pings the other side, and closes the link unless a frame arrives in time.</summary>
     public void Doubt() => _actor.Tell(LinkActor.Doubted.Instance, ActorRefs.NoSender);
 
     /// <summary>Sends this peer's record again if it has changed since it was last sent.</summary>
@@ -165,7 +165,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         if (_queue.HasRoom())
             return true;
 
-        // Ask again, because the link may have made room or closed before it knew whom to call.
+        // Check again: the link may have freed capacity or closed before the callback was set.
         Interlocked.Exchange(ref _onRoom, onRoom);
         return !IsOpen || _queue.HasRoom();
     }
@@ -185,12 +185,12 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     };
 
     /// <summary>
-    /// Closes the link without losing a frame: it accepts nothing new, sends what waits, and reads until the other side has closed too. It reads
-    /// nothing more from a side that has sent nonsense. If the link has failed or a peer has gone, it ends at once.
+    /// Closes the link without losing a frame: it rejects new frames, sends the queued ones, and reads until the other side has closed too.
+    /// After an invalid frame, it stops reading. After an overflow or the loss of a peer, it aborts immediately.
     /// </summary>
     public void Close(LinkCloseReason reason) => Close(reason, reported: null);
 
-    /// <summary>Closes the link, and gives its own peer another reason than the other side, if it has one.</summary>
+    /// <summary>Closes the link, and optionally reports a different reason to the local peer than to the other side.</summary>
     public void Close(LinkCloseReason reason, LinkCloseReason? reported)
     {
         var isByChoice = reported is null && reason is LinkCloseReason.Excess or LinkCloseReason.Surplus or LinkCloseReason.Leaving;
@@ -238,7 +238,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
     /// <summary>Whether the link runs over this connection.</summary>
     public bool Uses(IByteChannel channel) => ReferenceEquals(_channel, channel);
 
-    /// <summary>Ends the link for good and lets go of its stream.</summary>
+    /// <summary>Ends the link permanently and releases its stream.</summary>
     public void End()
     {
         Close(LinkCloseReason.Gone);
@@ -268,7 +268,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
                 WakeWriter();
                 return true;
             case LinkQueue.Offer.Overflow:
-                // The frame is lost, like everything queued before it. The peer hears that the link has failed.
+                // The frame is lost, like everything queued before it. The peer is notified that the link has failed.
                 Close(LinkCloseReason.Overflow);
                 return true;
             case LinkQueue.Offer.Closed:
@@ -279,7 +279,7 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         }
     }
 
-    /// <summary>Ends reading and writing at once, and drops what waits.</summary>
+    /// <summary>Ends reading and writing immediately, and drops the queued frames.</summary>
     private void Abort()
     {
         _queue.Abort();
@@ -288,10 +288,12 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
         ReportRoom();
     }
 
-    /// <summary>Makes the writer run. The queue sees to it that only one does.</summary>
+    /// <summary>Schedules the writer. The queue ensures that only one writer runs.</summary>
     private void WakeWriter() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
 
-    /// <summary>Writes batch after batch until the queue is empty. It waits while the other side does not keep up, so that frames stay in the queue, which is bounded.</summary>
+    /// <summary>
+    /// Writes batches until the queue is empty. It waits for a slow receiver, so that the backlog stays in the bounded queue.
+    /// </summary>
     private async Task WriteAsync()
     {
         do
@@ -313,13 +315,13 @@ internal sealed class StreamLink : ILink, IThreadPoolWorkItem
 
     private void ReportRoom() => Interlocked.Exchange(ref _onRoom, null)?.Invoke();
 
-    /// <summary>For a peer that knows no packs, or whose hello has not arrived yet.</summary>
+    /// <summary>Splits a pack for a peer that does not support packs, or whose hello has not arrived yet.</summary>
     private static IEnumerable<EncodedFrame> Unpack(EncodedFrame bytes) =>
         bytes.Envelope?.IsPack == true && FrameCodec.TryDecode(bytes, int.MaxValue, out var frame) == FrameError.None && frame is BroadcastFrame pack
             ? Pack.Unpack(pack).Select(FrameCodec.Encode)
             : [bytes];
 
-    /// <summary>Returns false for any other frame.</summary>
+    /// <summary>Returns whether the frame was a keep-alive probe or response.</summary>
     private bool HandleKeepAlive(EncodedFrame frame)
     {
         if (_keepAlive is null)

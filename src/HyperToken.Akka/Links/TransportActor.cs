@@ -13,12 +13,14 @@ using HyperToken.Seeds;
 namespace HyperToken.Links;
 
 /// <summary>
-/// Opens, accepts and supervises a peer's links that carry bytes: over a network, or between two peers of the process. Once the other side
-/// has said hello, a link and its peer deal with each other directly, and <see cref="PeerLinks"/> decides whether it is used.
+/// Opens, accepts and supervises a peer's byte-stream links, over a network or within the process. After the other side's hello, a link
+/// communicates directly with its peer, and <see cref="PeerLinks"/> decides whether to use it.
 /// </summary>
 internal sealed class TransportActor : UntypedActor, IWithTimers
 {
-    /// <summary>Further frames that are sent ahead of the other side's hello fail unreported, as they do on an open link.</summary>
+    /// <summary>
+    /// The maximum number of frames tracked until the other side's hello. Further frames fail unreported, as on an open link.
+    /// </summary>
     private const int MaxUnanswered = 256;
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -30,7 +32,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
     private readonly LinkBook _book;
     private readonly HashSet<StreamLink> _streams = [];
 
-    // The few streams that may not be in the book yet. A supernode has too many others to search them for each frame.
+    // The few streams that may not be in the link book yet. A supernode has too many streams to search all of them for each frame.
     private readonly HashSet<StreamLink> _opening = [];
     private readonly Connector _connector;
     private readonly DialledLinks _dialled;
@@ -57,7 +59,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
     /// <summary>Stops a link that crashes. The next frame opens a new one.</summary>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(static _ => Directive.Stop);
 
-    /// <summary>Closes all links. The peer stays reachable: whoever dials it during the restart waits in the mailbox.</summary>
+    /// <summary>Closes all links. The peer stays reachable: incoming connections during the restart queue in the mailbox.</summary>
     protected override void PreRestart(Exception reason, object message)
     {
         _log.Warning("The transport has crashed and closes {Count} links; they are opened again as they are needed", _streams.Count);
@@ -71,7 +73,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
             Context.Stop(child);
     }
 
-    /// <summary>Makes the peer unreachable before its neighbours learn that their links are gone: they dial again at once.</summary>
+    /// <summary>Makes the peer unreachable before its neighbours learn that their links are closed, because they redial immediately.</summary>
     protected override void PostStop()
     {
         _connector.Stop();
@@ -143,7 +145,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
             Fail(contact, [frame]);
     }
 
-    /// <summary>Returns the link in use, or else one that the peer has yet to hear of.</summary>
+    /// <summary>Returns the link in use, or else an open link that the peer has not registered yet.</summary>
     private ILink? OpenLinkTo(in PeerId id)
     {
         if (_book.Find(id) is { IsOpen: true } link)
@@ -177,7 +179,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
         return true;
     }
 
-    /// <summary>Opens a link for a frame: at once to another peer of the process, later over the network.</summary>
+    /// <summary>Opens a link for a frame: synchronously within the process, asynchronously over the network.</summary>
     private bool TryConnect(Contact contact, Frame? frame)
     {
         if (_drainedFor is not null)
@@ -226,7 +228,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
         asker?.Tell(contact);
     }
 
-    /// <summary>Starts a second link to a peer. It replaces the first when the other side has said hello, and the first closes without loss.</summary>
+    /// <summary>Starts a second link to a peer. It replaces the first when the other side's hello arrives, and the first closes without loss.</summary>
     private void Move(IByteChannel channel, PeerId proven)
     {
         if (_drainedFor is null && OpenLinkTo(proven) is { } current && _self.TryAttach(channel))
@@ -235,10 +237,12 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
             channel.Close(LinkCloseReason.Surplus);
     }
 
-    /// <summary>Makes a link of a byte stream, with these frames behind its hello. Returns false if it is not wanted any more.</summary>
+    /// <summary>
+    /// Starts a link on a byte stream, and queues the frames after its hello. Returns false if the channel was revoked or has closed.
+    /// </summary>
     private bool TryStart(IByteChannel channel, Contact? dialled, PeerId? proven, IReadOnlyList<Frame?> frames)
     {
-        // A reload right after the handshake has found no link to close.
+        // The admission rules may have been reloaded after the handshake, when there was no link to close yet.
         if (_memory.Authentication?.Admission.IsRevoked(channel) == true)
         {
             _self.Detach(channel);
@@ -272,7 +276,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
         return true;
     }
 
-    /// <summary>Closes the streams that nothing has used for long. Direct links cost nothing, and stay.</summary>
+    /// <summary>Closes idle byte streams. Direct links cost nothing, so they stay open.</summary>
     private void CloseUnused()
     {
         if (_streams.Count == 0)
@@ -282,7 +286,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
             (_book.Find(contact.Id) as StreamLink)?.Close(LinkCloseReason.Excess);
     }
 
-    /// <summary>Nobody can dial this peer at the address of a server that stops, so neighbours who came that way are to forget it.</summary>
+    /// <summary>A stopping server's address becomes unreachable, so neighbours that connected through it must forget this peer.</summary>
     private void SayGoodbye(IByteChannel channel)
     {
         if (_streams.FirstOrDefault(stream => stream.Uses(channel)) is not { } link)
@@ -292,7 +296,7 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
         link.Close(LinkCloseReason.Leaving);
     }
 
-    /// <summary>If the other side never said hello, the frames for it go over another link, or fail.</summary>
+    /// <summary>If the other side's hello never arrived, the frames sent so far are resent over another link, or fail.</summary>
     private void OnLinkEnded(StreamLink link)
     {
         _streams.Remove(link);
@@ -324,18 +328,18 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
         if (_drainedFor is null || _streams.Count > 0)
             return;
 
-        // Keep a value: this actor opens no more links, because the peer is about to stop.
+        // Keep the field non-null, so that no new links open while the peer stops.
         _drainedFor.Tell(PeerRequests.Done.Instance);
         _drainedFor = ActorRefs.Nobody;
     }
 
-    /// <summary>Open a link and send this frame over it; null asks for the link alone.</summary>
+    /// <summary>Open a link and send this frame over it. A null frame only opens the link.</summary>
     internal sealed record SendOverNewLink(Contact To, Frame? Frame) : IInternalMessage;
 
-    /// <summary>Open a link to the peer at an address. Answered with its <see cref="Contact"/>, or with a <see cref="DialException"/>.</summary>
+    /// <summary>Open a link to the peer at an address. The reply is its <see cref="Contact"/>, or a <see cref="DialException"/>.</summary>
     internal sealed record Introduce(string Address) : IInternalMessage;
 
-    /// <summary>Another peer has connected, and will say who it is.</summary>
+    /// <summary>Another peer has connected, and will identify itself in its hello.</summary>
     /// <param name="Channel">The stream.</param>
     /// <param name="Proven">The id it has proven; null on a stream within the process.</param>
     internal sealed record InboundChannel(IByteChannel Channel, PeerId? Proven = null) : IInternalMessage;
@@ -343,13 +347,15 @@ internal sealed class TransportActor : UntypedActor, IWithTimers
     /// <summary>Move the link to a peer onto this connection, which this peer has dialled.</summary>
     internal sealed record MoveLink(IByteChannel Channel, PeerId Proven) : IInternalMessage;
 
-    /// <summary>Say goodbye over this connection and close it, because its server is about to stop.</summary>
+    /// <summary>Send a goodbye over this connection and close it, because its server is about to stop.</summary>
     internal sealed record HangUp(IByteChannel Channel) : IInternalMessage;
 
-    /// <summary>Close this connection in order, because its handshake no longer counts. A peer that is still welcome can dial again.</summary>
+    /// <summary>
+    /// Close this connection gracefully, because new admission rules reject its handshake. A peer that is still allowed can redial.
+    /// </summary>
     internal sealed record Revoke(IByteChannel Channel) : IInternalMessage;
 
-    /// <summary>Neither direction of a link runs any more.</summary>
+    /// <summary>Both directions of a link have ended.</summary>
     internal sealed record LinkEnded(StreamLink Link) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
     /// <summary>Close all links once they have sent what is queued. Then <paramref name="Waiting"/> gets <see cref="PeerRequests.Done"/>.</summary>

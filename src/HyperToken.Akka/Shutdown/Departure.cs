@@ -7,7 +7,7 @@ using HyperToken.Publishing;
 
 namespace HyperToken.Peers;
 
-/// <summary>Follows a <see cref="PeerDeparture"/> in the peer's actor, and remembers who waits for it.</summary>
+/// <summary>Drives a <see cref="PeerDeparture"/> in the peer's actor, and remembers the caller that waits for it.</summary>
 internal sealed class Departure(Publisher publisher, NodeParts parts)
 {
     private readonly PeerDeparture _steps = new();
@@ -16,9 +16,9 @@ internal sealed class Departure(Publisher publisher, NodeParts parts)
     /// <inheritdoc cref="PeerDeparture.NextDeadline"/>
     public Instant NextDeadline => _steps.NextDeadline;
 
-    /// <summary>The peer is to leave.</summary>
-    /// <param name="caller">Who waits for that.</param>
-    /// <param name="latest">When it leaves in any case.</param>
+    /// <summary>Starts the departure.</summary>
+    /// <param name="caller">The actor that waits for the peer to leave.</param>
+    /// <param name="latest">The time at which the peer leaves even if messages are unacknowledged.</param>
     public void Request(IActorRef caller, Instant latest)
     {
         _caller = caller;
@@ -27,10 +27,10 @@ internal sealed class Departure(Publisher publisher, NodeParts parts)
 
     public void OnHandedOver() => _steps.OnHandedOver();
 
-    /// <summary>Nobody waits for a peer that has crashed meanwhile.</summary>
+    /// <summary>Fails the pending request when the peer crashes, so that the caller does not keep waiting.</summary>
     public void Fail(Status.Failure failure) => _caller?.Tell(failure);
 
-    /// <summary>Takes the next step. Returns true once, when it is time to say goodbye.</summary>
+    /// <summary>Advances the departure. Returns true once, when the peer should send its goodbye.</summary>
     public bool IsDue(Instant now, [NotNullWhen(true)] out IActorRef? caller)
     {
         caller = null;

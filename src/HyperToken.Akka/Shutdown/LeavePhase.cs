@@ -5,17 +5,17 @@ using HyperToken.Configuration;
 
 namespace HyperToken;
 
-/// <summary>A phase of <see cref="CoordinatedShutdown"/> in which peers leave. After it, Akka.NET goes on without them.</summary>
+/// <summary>A phase of <see cref="CoordinatedShutdown"/> in which peers leave. When it times out, the shutdown continues regardless.</summary>
 internal sealed record LeavePhase(string Name)
 {
     public static readonly LeavePhase OfPeers = new(CoordinatedShutdown.PhaseServiceStop);
 
-    /// <summary>The first phase after shards and singletons have handed over, which may publish until then.</summary>
+    /// <summary>The first phase after the hand-over of shards and singletons, which may publish until then.</summary>
     public static readonly LeavePhase OfMembers = new(CoordinatedShutdown.PhaseClusterExitingDone);
 
     private const string WaitSetting = "hypertoken.publish.leave-wait";
 
-    /// <summary>The time kept free at the end of the phase: half to say goodbye, half to stop.</summary>
+    /// <summary>The time kept free at the end of the phase: half to send the goodbye, half to stop.</summary>
     private static readonly TimeSpan Reserve = TimeSpan.FromSeconds(2);
 
     private string TimeoutSetting => $"akka.coordinated-shutdown.phases.{Name}.timeout";
@@ -24,7 +24,8 @@ internal sealed record LeavePhase(string Name)
     public static TimeSpan TimeFor(HyperTokenSettings settings) => settings.Publish.LeaveWait + Reserve;
 
     /// <summary>
-    /// Chooses the phase for the peer of a member. Settings for earlier versions may give only the earlier one enough time.
+    /// Chooses the phase for a cluster member's peer. A configuration written for an earlier release may allow enough time only in the
+    /// earlier phase.
     /// </summary>
     public static LeavePhase ForMember(HyperTokenPeer peer)
     {
@@ -39,7 +40,7 @@ internal sealed record LeavePhase(string Name)
     }
 
     /// <summary>
-    /// Returns the settings that make both phases long enough for <c>publish.leave-wait</c>, unless phases are by default.
+    /// Returns the settings that make both phases long enough for <c>publish.leave-wait</c>; empty if the default time-out is enough.
     /// </summary>
     public static Config TimeoutConfigFor(Config config)
     {
@@ -53,12 +54,14 @@ internal sealed record LeavePhase(string Name)
         }
         catch (HyperTokenConfigurationException)
         {
-            // The application may still add settings. If this one stays wrong, the start of the peer fails with the reason.
+            // The application may still add settings. If the configuration stays invalid, starting the peer reports the error.
             return Config.Empty;
         }
     }
 
-    /// <summary>Lets a peer leave, and stops it before the phase ends if its neighbours do not answer, as when the cluster has downed its node.</summary>
+    /// <summary>
+    /// Makes a peer leave. Kills it before the phase ends if its neighbours do not respond, as when the cluster has downed its node.
+    /// </summary>
     public async Task LeaveAsync(HyperTokenPeer peer)
     {
         var (system, clock) = (peer.Extension.System, peer.Extension.Clock);

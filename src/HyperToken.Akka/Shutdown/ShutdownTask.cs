@@ -6,8 +6,8 @@ using Akka.Event;
 namespace HyperToken;
 
 /// <summary>
-/// Ends everything of one kind when the actor system shuts down, as a single task of <see cref="CoordinatedShutdown"/>. Akka.NET keeps a task
-/// for as long as the system lives, so peers and relays, which come and go by the thousand, register here and are forgotten when they stop.
+/// Stops all peers or all relays in a single task of <see cref="CoordinatedShutdown"/>. Akka.NET never releases a task, and thousands of
+/// peers may start and stop, so they register here instead and are removed when they stop.
 /// </summary>
 internal sealed class ShutdownTask
 {
@@ -17,7 +17,7 @@ internal sealed class ShutdownTask
 
     /// <param name="system">The actor system.</param>
     /// <param name="phase">The phase of the shutdown in which the task runs; the phase also limits its time.</param>
-    /// <param name="name">What Akka.NET calls the task in its log.</param>
+    /// <param name="name">The task's name in Akka.NET's log.</param>
     public ShutdownTask(ActorSystem system, string phase, string name)
     {
         _name = name;
@@ -25,27 +25,27 @@ internal sealed class ShutdownTask
         CoordinatedShutdown.Get(system).AddTask(phase, name, EndAllAsync);
     }
 
-    /// <summary>The peers or relays that run.</summary>
+    /// <summary>The running peers or relays.</summary>
     public ICollection<object> Owners => _ends.Keys;
 
     /// <summary>Registers a peer or relay until it stops.</summary>
     /// <param name="owner">The peer or relay.</param>
-    /// <param name="end">Ends it in order.</param>
-    /// <param name="stopped">Cancelled when it has stopped.</param>
+    /// <param name="end">Stops the owner gracefully.</param>
+    /// <param name="stopped">Cancelled when the owner has stopped.</param>
     public void Add(object owner, Func<Task> end, CancellationToken stopped)
     {
         _ends[owner] = end;
         stopped.UnsafeRegister(it => _ends.TryRemove(it!, out _), owner);
     }
 
-    /// <summary>Ends all that run, also ahead of their phase.</summary>
+    /// <summary>Stops all registered owners. It may be called before their phase.</summary>
     public async Task<Done> EndAllAsync()
     {
         await Task.WhenAll(_ends.Values.Select(EndAsync)).ConfigureAwait(false);
         return Done.Instance;
     }
 
-    /// <summary>One that fails must not keep the others from ending in order.</summary>
+    /// <summary>One owner's failure must not prevent the graceful shutdown of the rest.</summary>
     private async Task EndAsync(Func<Task> end)
     {
         try
@@ -54,11 +54,11 @@ internal sealed class ShutdownTask
         }
         catch (PeerUnavailableException)
         {
-            // It has stopped by itself meanwhile.
+            // The peer has already stopped.
         }
         catch (Exception failure)
         {
-            _log.Warning(failure, "{Task}: a peer or relay did not end in order", _name);
+            _log.Warning(failure, "{Task}: a peer or relay did not shut down gracefully", _name);
         }
     }
 }

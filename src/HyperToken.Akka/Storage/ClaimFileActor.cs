@@ -7,9 +7,9 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Storage;
 
 /// <summary>
-/// Writes the claims of this process's peers to a file, and reads those of a peer that starts. The disk works on another thread, at one batch at a
-/// time. Changes wait meanwhile for the next batch, and of each key only the latest state. So no more waits than the peers keep, and some
-/// removals.
+/// Writes the claims of this process's peers to a file, and loads them when a peer starts. Disk I/O runs on another thread, one batch at a
+/// time. Only the latest state of each key is queued for the next batch, so the backlog is bounded by the peers' claims plus a limited
+/// number of removals.
 /// </summary>
 internal sealed class ClaimFileActor(IClaimDatabase database, string path, ClaimFileState state) : UntypedActor, IWithTimers
 {
@@ -17,8 +17,8 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
     public const int MaxBatch = 1000;
 
     /// <summary>
-    /// With more keys than this, no more removals are accepted: the disk does not keep up. A claim that stays in the file does no harm, and is
-    /// removed at the first start after its end.
+    /// At this backlog of keys, removals are dropped because the disk cannot keep up. A leftover claim in the file is harmless, and is
+    /// removed at the first start after it expires.
     /// </summary>
     public const int MaxWaitingForRemoval = 100_000;
 
@@ -51,7 +51,7 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
                 Fail(failed);
                 break;
             case Done or Failed or Retry:
-                // A job that began before a crash of this actor. Its keys are written again.
+                // Either the retry timer, or the result of a job from before this actor restarted. That job's keys are written again.
                 break;
             default:
                 Unhandled(message);
@@ -62,7 +62,7 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
             StartNext();
     }
 
-    /// <summary>Goes on with the same file, and all that waits for it.</summary>
+    /// <summary>Keeps the file open, and passes the pending writes and reads to the restarted actor.</summary>
     protected override void PreRestart(Exception reason, object message)
     {
         foreach (var key in Unwritten())
@@ -73,7 +73,7 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
         _job?.Asker.Tell(new Status.Failure(reason));
     }
 
-    /// <summary>Writes the rest. The peers have left before.</summary>
+    /// <summary>Writes the pending changes. The peers have already left.</summary>
     protected override void PostStop()
     {
         var rest = Unwritten();
@@ -84,7 +84,7 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
         }
         catch (Exception failure)
         {
-            _log.Error("The claims of {0} keys could not be written to {1} before the end: {2}", rest.Length, path, failure.Message);
+            _log.Error("The claims of {0} keys could not be written to {1} before shutdown: {2}", rest.Length, path, failure.Message);
         }
     }
 
@@ -98,7 +98,7 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
         else if (!_leavesOutRemovals)
         {
             _leavesOutRemovals = true;
-            _log.Warning("{0} is too slow, so claims that are not kept any more stay in it until the first start after their end", path);
+            _log.Warning("{0} is too slow, so removed claims stay in it until the first start after they expire", path);
         }
     }
 
@@ -106,7 +106,7 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
 
     private void StartNext()
     {
-        // A peer that has just stopped may start again, so what it kept has to be written before it is read.
+        // A peer may restart right after stopping, so write its pending changes before reading its claims.
         if (_readers.TryDequeue(out var next))
             Start(new Job([.. _waiting.Values.Where(key => key.Peer == next.Peer)], next.Peer, next.Asker));
         else if (_waiting.Count > 0 && !Timers.IsTimerActive(Retry.Instance))
@@ -129,7 +129,7 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
         if (job.Reader is not { } peer)
             return new Done(job, [], 0);
 
-        // Checking a signature takes longer than reading it.
+        // Parse in parallel, because verifying the signatures takes longer than reading them.
         var stored = database.Read(peer);
         Claim[] claims = [.. stored.AsParallel().AsOrdered().Select(bytes => Claim.TryRead(bytes)).OfType<Claim>()];
         return new Done(job, claims, stored.Count - claims.Length);
@@ -165,10 +165,10 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
         Timers.StartSingleTimer(Retry.Instance, Retry.Instance, RetryAfter);
     }
 
-    /// <summary>A peer starts. Answered with its claims, <see cref="Claim"/>[].</summary>
+    /// <summary>Loads the claims of a starting peer. The reply is an array of <see cref="Claim"/>.</summary>
     internal sealed record Read(PeerId Peer) : IInternalMessage;
 
-    /// <summary>One task for the disk: it writes some keys, and then reads the claims of a peer if one waits for them.</summary>
+    /// <summary>One unit of disk I/O: writes some keys, then optionally reads the claims of one peer.</summary>
     private sealed class Job(StoredKey[] keys, PeerId? reader, IActorRef asker)
     {
         public StoredKey[] Keys { get; } = keys;
@@ -188,7 +188,7 @@ internal sealed class ClaimFileActor(IClaimDatabase database, string path, Claim
     }
 }
 
-/// <summary>Says whether a file of claims works. Its actor writes it, and any thread may read it.</summary>
+/// <summary>The health of a claim file. The file's actor updates it, and any thread may read it.</summary>
 internal sealed class ClaimFileState
 {
     /// <summary>Why the last job has failed; null if it has not.</summary>

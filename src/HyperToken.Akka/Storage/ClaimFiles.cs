@@ -5,11 +5,11 @@ using Akka.Actor;
 
 namespace HyperToken.Storage;
 
-/// <summary>Opens files of claims, each when the first peer with it starts. All peers of an actor system share it.</summary>
+/// <summary>Opens each claim file when the first peer that uses it starts. The peers of an actor system share the open files.</summary>
 /// <param name="start">Starts an actor.</param>
 internal sealed class ClaimFiles(Func<Props, Task<IActorRef>> start)
 {
-    /// <summary>In a package of its own: most applications keep no claims on a disk, and should not have to ship a database.</summary>
+    /// <summary>The type is in a separate package, so that applications without a claim file need not ship a database.</summary>
     private const string Database = "HyperToken.Sqlite.SqliteClaims, HyperToken.Akka.Sqlite";
 
     private readonly ConcurrentDictionary<string, Lazy<Task<IActorRef>>> _open = new();
@@ -36,7 +36,8 @@ internal sealed class ClaimFiles(Func<Props, Task<IActorRef>> start)
     }
 
     /// <summary>
-    /// Closes the files when they have all claims that were sent to them. A system that terminates would stop their actors before they have read the latest.
+    /// Closes the files after writing all pending claims. A terminating actor system would stop their actors with messages still in the
+    /// mailbox.
     /// </summary>
     public async Task<Done> CloseAsync(TimeSpan limit)
     {

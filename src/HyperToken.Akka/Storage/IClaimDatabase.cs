@@ -3,18 +3,20 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Storage;
 
-/// <summary>A file with the claims that the peers of a process keep. Calls from several threads wait for each other.</summary>
+/// <summary>A file with the claims that the peers of a process keep. Calls from several threads run one at a time.</summary>
 internal interface IClaimDatabase : IDisposable
 {
     /// <summary>Returns the claims of a peer, as <see cref="Claim.ToByteArray"/> has written them.</summary>
     IReadOnlyList<byte[]> Read(PeerId peer);
 
-    /// <summary>Replaces the claims of some keys, all of them or none. When it returns, they survive a crash of the machine.</summary>
+    /// <summary>
+    /// Atomically replaces the claims of the given keys. Once the call returns, the change survives a crash of the machine.
+    /// </summary>
     void Write(IReadOnlyCollection<StoredKey> keys);
 }
 
 /// <summary>The claims that a peer keeps for a key.</summary>
 /// <param name="Peer">The peer.</param>
 /// <param name="Key">The key.</param>
-/// <param name="Claims">Its claims; none if the peer keeps none any more.</param>
+/// <param name="Claims">The key's claims; empty if the peer has removed them.</param>
 internal sealed record StoredKey(PeerId Peer, PeerId Key, IReadOnlyList<Claim> Claims);

@@ -5,23 +5,27 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken;
 
 /// <summary>
-/// Keeps a peer's private key in a file (PKCS #8 in PEM), so that the peer has the same id after a restart. Anybody who can read the file can pose
-/// as the peer, so only its owner should.
+/// Stores a peer's private key in a file (PKCS #8 in PEM), so that the peer keeps its id across restarts. Anybody who can read the file can
+/// impersonate the peer, so only its owner should have access.
 /// </summary>
 public static class KeyFile
 {
     private const string Label = "PRIVATE KEY";
     private const int MaxBytes = 4096;
 
-    /// <summary>Reads the key from the file. If there is no file, makes a new key and saves it with mode 0600.</summary>
+    /// <summary>Reads the key from the file. If there is no file, generates a key and saves it with mode 0600.</summary>
     /// <param name="path">The file.</param>
-    /// <exception cref="KeyFileException">Other users may read the file although this one could prevent it, it holds no peer's key, or it cannot be read or written.</exception>
+    /// <exception cref="KeyFileException">
+    /// Other users have access to the file although the current user could prevent it, the file holds no valid key, or it cannot be read or
+    /// written.
+    /// </exception>
     public static KeyPair LoadOrCreate(string path) => LoadOrCreate(path, warn: null);
 
     /// <inheritdoc cref="LoadOrCreate(string)"/>
     /// <param name="path">The file.</param>
     /// <param name="warn">
-    /// Is called if other users may read the file and this one cannot prevent it, as with a mounted secret, or a mount without modes.
+    /// Called if other users can read the file and the current user cannot prevent it, as with a mounted secret or a mount without file
+    /// modes.
     /// </param>
     public static KeyPair LoadOrCreate(string path, Action<string>? warn)
     {

@@ -2,7 +2,7 @@ using System.Runtime.Versioning;
 
 namespace HyperToken;
 
-/// <summary>Refuses a key file that others can use, unless this user can do nothing about it.</summary>
+/// <summary>Rejects a key file that other users can access. Only warns if the current user cannot fix that.</summary>
 /// <param name="modeOf">Returns the mode that the file system shows for a file.</param>
 [UnsupportedOSPlatform("windows")]
 internal sealed class KeyFileMode(Func<string, UnixFileMode> modeOf)
@@ -27,16 +27,16 @@ internal sealed class KeyFileMode(Func<string, UnixFileMode> modeOf)
             return;
 
         var chmod = TryChmod(path, mode);
-        var danger = $"other users of this machine can read the key file {path}, and pose as this peer.";
+        var danger = $"other users of this machine can read the key file {path}, and impersonate this peer.";
         if (chmod == Chmod.IsIgnored || (chmod == Chmod.IsRefused && IsInFolderWithoutModes(path)))
-            warn?.Invoke($"the key file {path} is on a mount without file modes, so other users may read it, and pose as this peer.");
+            warn?.Invoke($"the key file {path} is on a mount without file modes, so other users may read it, and impersonate this peer.");
         else if (chmod == Chmod.IsRefused && (mode & Others & ~OthersRead) == 0)
             warn?.Invoke($"{danger} Its mode cannot be changed from here.");
         else
-            throw new KeyFileException($"The key file {path} can be used by others than its owner; 'chmod 600 {path}' mends that.");
+            throw new KeyFileException($"The key file {path} is accessible to users other than its owner; 'chmod 600 {path}' fixes that.");
     }
 
-    /// <summary>Puts the mode back afterwards: the owner has to learn that the key was open to others.</summary>
+    /// <summary>Tests whether chmod works, then restores the mode: the owner must learn that the key was exposed.</summary>
     private Chmod TryChmod(string path, UnixFileMode mode)
     {
         try
@@ -55,7 +55,8 @@ internal sealed class KeyFileMode(Func<string, UnixFileMode> modeOf)
     }
 
     /// <summary>
-    /// A share may give all files to one user, and refuse chmod to the rest. A new file then does not get the mode it asks for.
+    /// A network share may assign all files to one user, and deny chmod to other users. On such a share, a new file does not get the
+    /// requested mode.
     /// </summary>
     private bool IsInFolderWithoutModes(string path)
     {

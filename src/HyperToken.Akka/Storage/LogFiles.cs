@@ -9,7 +9,7 @@ internal static class LogFiles
     private const string Store = "HyperToken.Sqlite.SqliteLog, HyperToken.Akka.Sqlite";
 
     /// <param name="settings">The path and the limits.</param>
-    /// <param name="warn">Hears of trouble that the store has overcome.</param>
+    /// <param name="warn">Called for problems from which the store has recovered.</param>
     /// <exception cref="LogFileException">The file cannot be used.</exception>
     public static ILogStore Open(LogSettings settings, StoreWarning warn)
     {
@@ -22,10 +22,10 @@ internal static class LogFiles
 
 /// <summary>Thrown when the log file (<c>hypertoken.log.path</c>) cannot be opened or written. The message says why, and how to fix that.</summary>
 /// <param name="message">The file, the reason, and how to fix it.</param>
-/// <param name="inner">The exception that caused it, or null.</param>
+/// <param name="inner">The underlying exception, or null.</param>
 public sealed class LogFileException(string message, Exception? inner) : IOException(message, inner)
 {
-    /// <summary>Describes a failure that no other exception has caused.</summary>
+    /// <summary>Creates the exception without an inner exception.</summary>
     public LogFileException(string message) : this(message, inner: null)
     {
     }

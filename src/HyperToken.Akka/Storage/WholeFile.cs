@@ -1,17 +1,17 @@
 namespace HyperToken;
 
-/// <summary>Writes a file under another name and then renames it, so that neither a reader nor a crash finds half of it.</summary>
+/// <summary>Writes a file atomically by renaming a temporary file, so that readers never see partial content, even after a crash.</summary>
 internal static class WholeFile
 {
-    /// <summary>The end of the name of a draft. Only a crash leaves one behind.</summary>
+    /// <summary>The extension of the temporary file. Only a crash leaves such a file behind.</summary>
     public const string DraftExtension = ".unfinished";
 
     /// <param name="path">The file.</param>
     /// <param name="content">All its bytes.</param>
     /// <param name="isPrivate">Whether only its owner may read it.</param>
-    /// <param name="overwrite">Whether it may replace a file.</param>
-    /// <exception cref="IOException">It cannot be written.</exception>
-    /// <exception cref="UnauthorizedAccessException">Writing it is not allowed.</exception>
+    /// <param name="overwrite">Whether to replace an existing file.</param>
+    /// <exception cref="IOException">The file cannot be written.</exception>
+    /// <exception cref="UnauthorizedAccessException">Write access is denied.</exception>
     public static void Write(string path, ReadOnlySpan<byte> content, bool isPrivate = false, bool overwrite = true)
     {
         var draft = $"{path}.{Guid.NewGuid():N}{DraftExtension}";
@@ -25,7 +25,7 @@ internal static class WholeFile
             {
                 file.Write(content);
 
-                // After a power cut, the file system might know the name of the file and not what is in it.
+                // Flush before renaming, or a power failure could leave the file without its content.
                 file.Flush(flushToDisk: true);
             }
 

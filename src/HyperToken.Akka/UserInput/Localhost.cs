@@ -2,7 +2,7 @@ using System.Net;
 
 namespace HyperToken.UserInput;
 
-/// <summary>The one name that is allowed in an address to listen at.</summary>
+/// <summary>Resolves <c>localhost</c>, the only host name allowed in a listening address.</summary>
 internal static class Localhost
 {
     private const string Name = "localhost:";

@@ -2,14 +2,14 @@ using System.Globalization;
 
 namespace HyperToken.UserInput;
 
-/// <summary>Reads the time at which something begins, as <c>--since</c> and <c>rewind</c> take it.</summary>
+/// <summary>Parses the start time that <c>--since</c> and <c>rewind</c> accept.</summary>
 internal static class PastTime
 {
     public const string Allowed = "all, an age such as 30s, 10m or 2d, or a time in UTC such as 2030-01-31 or 2030-01-31T18:00";
 
     private static readonly string[] DateFormats = ["yyyy-MM-dd", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK"];
 
-    /// <summary>Returns the time that a text names, or null if it names none. All messages are those since 1970.</summary>
+    /// <summary>Returns the time, or null if the text is invalid. The word <c>all</c> means the Unix epoch.</summary>
     public static DateTimeOffset? TryParse(string? text, DateTimeOffset now)
     {
         text = text?.Trim() ?? "";

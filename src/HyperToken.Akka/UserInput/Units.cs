@@ -3,10 +3,10 @@ using System.Text.RegularExpressions;
 
 namespace HyperToken.UserInput;
 
-/// <summary>Reads sizes and times with the units that people write, such as <c>512 KB</c> or <c>5 sec</c>.</summary>
+/// <summary>Parses sizes and durations with common units, such as <c>512 KB</c> or <c>5 sec</c>.</summary>
 internal static partial class Units
 {
-    /// <summary>Returns the bytes of a size, or null if the text is none or can be read in two ways. As in HOCON, a kB has 1,000 bytes.</summary>
+    /// <summary>Returns a size in bytes, or null if the text is invalid or ambiguous. As in HOCON, a kB is 1,000 bytes.</summary>
     public static long? ReadBytes(string text)
     {
         // 1.500 kB may mean 1,500 kB, and Mb may mean megabits.
@@ -27,7 +27,7 @@ internal static partial class Units
         return (long?)(number * bytes);
     }
 
-    /// <summary>Returns a span of time, or null if the text is none or can be read in two ways.</summary>
+    /// <summary>Returns a duration, or null if the text is invalid or ambiguous.</summary>
     public static TimeSpan? ReadTime(string text)
     {
         // M may mean months.

@@ -9,7 +9,7 @@ internal readonly record struct FrameRead(EncodedFrame Frame, StreamEnd? End);
 
 /// <summary>How a byte stream ended.</summary>
 /// <param name="Reason">The reason that the other side gave; <see cref="LinkCloseReason.Gone"/> if it gave none.</param>
-/// <param name="Error">What was wrong with the bytes of the other side, if anything was.</param>
+/// <param name="Error">The error in the received bytes, if any.</param>
 /// <param name="IsAborted">Whether this side ended the stream.</param>
 internal sealed record StreamEnd(LinkCloseReason Reason, FrameError Error = FrameError.None, bool IsAborted = false)
 {

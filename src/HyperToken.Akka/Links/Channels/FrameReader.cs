@@ -24,20 +24,20 @@ internal sealed class FrameReader
     private long _bytes;
 
     /// <param name="input">The stream.</param>
-    /// <param name="maxFrameBytes">The longest frame. A longer one ends the stream.</param>
+    /// <param name="maxFrameBytes">The maximum frame size. A larger frame ends the stream.</param>
     public FrameReader(PipeReader input, int maxFrameBytes)
     {
         _input = input;
         _maxFrameBytes = maxFrameBytes;
     }
 
-    /// <summary>How many frames were read.</summary>
+    /// <summary>The number of frames read.</summary>
     public long Frames => Volatile.Read(ref _frames);
 
-    /// <summary>How many bytes these frames had, without the lengths before them.</summary>
+    /// <summary>The bytes read, excluding length prefixes.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
-    /// <summary>Reads the next frame into memory of its own, or finds the end of the stream.</summary>
+    /// <summary>Reads the next frame into a new buffer, or reports the end of the stream.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<FrameRead> NextAsync()
     {
@@ -71,7 +71,7 @@ internal sealed class FrameReader
         _input.CancelPendingRead();
     }
 
-    /// <summary>Stops reading for good, which the writer on the other side notices.</summary>
+    /// <summary>Stops reading permanently, which the writer on the other side notices.</summary>
     public void Complete() => _input.Complete();
 
     private bool TryTake(out FrameRead read)

@@ -6,12 +6,12 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Links.Channels;
 
 /// <summary>
-/// Writes frames to a byte stream, each behind its length (4 bytes, big-endian). The stream ends with its last word: the length 0 and one byte that
-/// says why. One caller writes at a time; any thread may call <see cref="Abort"/>.
+/// Writes frames to a byte stream, each prefixed with its length (4 bytes, big-endian). The stream ends with a close frame: the length 0
+/// and one byte for the reason. One caller writes at a time; any thread may call <see cref="Abort"/>.
 /// </summary>
 internal sealed class FrameWriter
 {
-    /// <summary>How many bytes the length before every frame has.</summary>
+    /// <summary>The size of a frame's length prefix.</summary>
     public const int LengthBytes = 4;
 
     private readonly Lock _lock = new();
@@ -24,24 +24,24 @@ internal sealed class FrameWriter
     private long _bytes;
 
     /// <param name="output">The stream.</param>
-    /// <param name="flushBytes">About how many bytes to write before waiting for room in the stream.</param>
+    /// <param name="flushBytes">The approximate number of bytes to write between flushes.</param>
     public FrameWriter(PipeWriter output, int flushBytes)
     {
         _output = output;
         _flushBytes = flushBytes;
     }
 
-    /// <summary>How many frames were written.</summary>
+    /// <summary>The number of frames written.</summary>
     public long Frames => Volatile.Read(ref _frames);
 
-    /// <summary>How many bytes these frames had, without the lengths before them.</summary>
+    /// <summary>The bytes written, excluding length prefixes.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
-    /// <summary>Ends when the stream has ended and no write is under way.</summary>
+    /// <summary>Completes when the stream has ended and no write is in progress.</summary>
     public Task Ended => _ended.Task;
 
-    /// <summary>Writes frames, and the last word if there is one. The task ends when the stream has room again.</summary>
-    /// <returns>False if the stream has ended: by its last word, by an abort, or because the other side reads no more.</returns>
+    /// <summary>Writes frames, then a close frame if a reason is given. The task completes when the stream can accept more data.</summary>
+    /// <returns>False if the stream has ended: by its close frame, by an abort, or because the other side has stopped reading.</returns>
     public async ValueTask<bool> WriteAsync(IReadOnlyList<EncodedFrame> frames, LinkCloseReason? lastWord)
     {
         lock (_lock)
@@ -65,7 +65,7 @@ internal sealed class FrameWriter
         return goesOn;
     }
 
-    /// <summary>Ends the stream at once, and a write that is under way with it.</summary>
+    /// <summary>Ends the stream immediately, and cancels any write in progress.</summary>
     public void Abort()
     {
         bool isWriting;
@@ -90,7 +90,7 @@ internal sealed class FrameWriter
         {
             var frame = frames[i];
 
-            // Each flush is a message of the connection, so a batch goes in one piece.
+            // Each flush becomes one message on the connection, so flush a batch only once.
             if (frame.Length <= _flushBytes || frame.Envelope?.IsPack == true)
             {
                 WriteWhole(frame);

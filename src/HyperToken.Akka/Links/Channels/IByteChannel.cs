@@ -17,20 +17,20 @@ internal interface IByteChannel : IAttachment
     /// <summary>The kind of the connection; null within a process.</summary>
     Carrier? Carrier => null;
 
-    /// <summary>The bytes received so far, if the link has to find out by them whether the other side is still there; otherwise null.</summary>
+    /// <summary>The number of bytes received so far, for the link's keep-alive; null if the channel needs none.</summary>
     long? SignsOfLife => null;
 
-    /// <summary>Brings what the other side writes.</summary>
+    /// <summary>The bytes from the other side.</summary>
     PipeReader Input { get; }
 
-    /// <summary>Accepts what the other side is to read.</summary>
+    /// <summary>The bytes for the other side.</summary>
     PipeWriter Output { get; }
 
-    /// <summary>The other side has said hello, so this peer has the link.</summary>
+    /// <summary>Called when the other side's hello has arrived and the link is up.</summary>
     void OnGreeted()
     {
     }
 
-    /// <summary>Lets go of the connection after both pipes were completed.</summary>
+    /// <summary>Releases the connection after both pipes were completed.</summary>
     void Finish();
 }

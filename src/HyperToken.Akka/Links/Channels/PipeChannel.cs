@@ -18,7 +18,7 @@ internal sealed class PipeChannel : IByteChannel
 
     public PipeWriter Output { get; }
 
-    /// <summary>Makes both sides of a connection.</summary>
+    /// <summary>Creates both sides of a connection.</summary>
     /// <param name="near">The name of the near side, as the far side sees it.</param>
     /// <param name="far">The name of the far side, as the near side sees it.</param>
     /// <param name="bytes">How many bytes a pipe holds before its writer waits.</param>
@@ -35,7 +35,7 @@ internal sealed class PipeChannel : IByteChannel
         return (new PipeChannel(far, back.Reader, there.Writer), new PipeChannel(near, there.Reader, back.Writer));
     }
 
-    /// <summary>Does nothing: there is only the pipes, which were completed.</summary>
+    /// <summary>Does nothing: the pipes are the only resource, and they are already completed.</summary>
     public void Finish()
     {
     }

@@ -4,8 +4,8 @@ using HyperToken.Overlay.Broadcast;
 namespace HyperToken.Links;
 
 /// <summary>
-/// Lets the writer of a busy link sleep while only acknowledgements wait, as TCP does (RFC 1122, 4.2.3.2). They leave with the next
-/// other frame, when there are several, or after a moment. Any thread may call it.
+/// Delays acknowledgements on a busy link, as TCP does (RFC 1122, 4.2.3.2). They are sent with the next frame of another kind, when several
+/// have accumulated, or after a short delay. Thread-safe.
 /// </summary>
 internal sealed class AckDelay : IDisposable
 {
@@ -21,8 +21,8 @@ internal sealed class AckDelay : IDisposable
         _timer = time.CreateTimer(_ => Release(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>Notes an acknowledgement that has been queued. On a quiet link it leaves at once, because no company would come.</summary>
-    /// <param name="isFirst">Whether the queue was empty, so that the writer sleeps until somebody wakes it.</param>
+    /// <summary>Records a queued acknowledgement. A quiet link sends it immediately, because no other frame is likely to follow.</summary>
+    /// <param name="isFirst">Whether the queue was empty, which means that the writer is asleep.</param>
     /// <param name="now">The current time.</param>
     public void Queued(bool isFirst, Instant now)
     {

@@ -4,10 +4,10 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Links;
 
 /// <summary>
-/// What waits for one link: control frames first, then broadcasts, small ones before large ones. Each of the three is in order. Control and
-/// broadcasts are bounded in frames and in bytes: too many broadcasts drop the oldest, the large ones first; too much control fails the queue. Safe
-/// for any number of senders and one writer. It also keeps account of whether the writer is awake, so that only the first frame of a burst has to
-/// wake it.
+/// The send queue of one link, with three FIFO priorities: control frames, small broadcasts, large broadcasts. Control frames and
+/// broadcasts are each bounded in count and in bytes. A broadcast overflow drops the oldest frames, large ones first; a control overflow
+/// fails the link. Safe for any number of senders and one writer. The queue tracks whether the writer is awake, so only the first frame of
+/// a burst wakes it.
 /// </summary>
 internal sealed class LinkQueue
 {
@@ -26,7 +26,7 @@ internal sealed class LinkQueue
     private LinkCloseReason? _lastWord;
     private bool _isClosed;
 
-    /// <param name="limits">How much may wait.</param>
+    /// <param name="limits">The queue's limits.</param>
     /// <param name="onDropped">Called for every payload frame dropped; must be quick, and must not call the queue.</param>
     public LinkQueue(LinkSettings limits, Action<EncodedFrame> onDropped)
     {
@@ -34,23 +34,23 @@ internal sealed class LinkQueue
         _onDropped = onDropped;
     }
 
-    /// <summary>What became of a frame that was offered.</summary>
+    /// <summary>The result of adding a frame.</summary>
     public enum Offer
     {
-        /// <summary>It waits, behind others.</summary>
+        /// <summary>The frame is queued, and the writer is already awake.</summary>
         Queued,
 
-        /// <summary>It waits, and the writer has to be woken.</summary>
+        /// <summary>The frame is queued, and the caller must wake the writer.</summary>
         Wake,
 
-        /// <summary>It is a control frame for which there is no room.</summary>
+        /// <summary>The frame is a control frame, and the control queue is full.</summary>
         Overflow,
 
         /// <summary>The queue accepts nothing more.</summary>
         Closed,
     }
 
-    /// <summary>Frames that wait.</summary>
+    /// <summary>The number of queued frames.</summary>
     public int Frames
     {
         get
@@ -60,7 +60,7 @@ internal sealed class LinkQueue
         }
     }
 
-    /// <summary>Bytes that wait.</summary>
+    /// <summary>The number of queued bytes.</summary>
     public long Bytes
     {
         get
@@ -75,7 +75,7 @@ internal sealed class LinkQueue
 
     private int Payloads => _small.Count + _large.Count;
 
-    /// <summary>Accepts a frame, and drops old payload in its favour if need be.</summary>
+    /// <summary>Queues a frame. A payload frame evicts older payload frames if the queue is full.</summary>
     public Offer Add(in EncodedFrame frame)
     {
         lock (_lock)
@@ -104,7 +104,7 @@ internal sealed class LinkQueue
         }
     }
 
-    /// <summary>Accepts no more; what waits is still written, then the last word.</summary>
+    /// <summary>Stops accepting frames. The queued frames are still written, followed by the close frame.</summary>
     /// <returns>Whether the writer has to be woken.</returns>
     public bool Complete(LinkCloseReason lastWord)
     {
@@ -118,7 +118,7 @@ internal sealed class LinkQueue
         }
     }
 
-    /// <summary>Accepts no more, and drops what waits.</summary>
+    /// <summary>Stops accepting frames, and drops the queued ones.</summary>
     public void Abort()
     {
         lock (_lock)
@@ -131,7 +131,9 @@ internal sealed class LinkQueue
         }
     }
 
-    /// <summary>Whether a publisher may go on; if not, the batch that makes room for it says so.</summary>
+    /// <summary>
+    /// Whether a publisher may continue. If not, a later batch signals the free capacity with <see cref="Batch.MakesRoom"/>.
+    /// </summary>
     public bool HasRoom()
     {
         lock (_lock)
@@ -141,7 +143,7 @@ internal sealed class LinkQueue
         }
     }
 
-    /// <summary>Takes what is to be written next. The batch is good until the next call.</summary>
+    /// <summary>Dequeues the next batch to write. The batch is valid until the next call.</summary>
     public Batch Take()
     {
         lock (_lock)
@@ -158,7 +160,7 @@ internal sealed class LinkQueue
             while (bytes < _limits.BatchBytes && _small.TryDequeue(out var frame))
                 bytes += TakePayload(frame);
 
-            // One large frame goes with every batch, however many small ones there are.
+            // Every batch includes a large frame if one is queued, so that small frames cannot starve large ones.
             for (var isFirst = true; (isFirst || bytes < _limits.BatchBytes) && _large.TryDequeue(out var frame); isFirst = false)
                 bytes += TakePayload(frame);
 
@@ -169,14 +171,14 @@ internal sealed class LinkQueue
         }
     }
 
-    /// <summary>A batch has been written. True if another one waits; otherwise the writer sleeps until it is woken.</summary>
+    /// <summary>Called after each batch. Returns true if there is more to write; otherwise the writer sleeps until it is woken.</summary>
     public bool StaysAwake()
     {
         lock (_lock)
             return _isAwake = !_isClosed && (_lastWord is not null || _control.Count + Payloads > 0);
     }
 
-    /// <summary>Frames of a batch, from this one on, could not be written.</summary>
+    /// <summary>Counts the payload frames of a batch as dropped, starting at the first frame that could not be written.</summary>
     public void Lost(List<EncodedFrame> batch, int from)
     {
         lock (_lock)
@@ -216,9 +218,9 @@ internal sealed class LinkQueue
         _onDropped(dropped);
     }
 
-    /// <summary>What is written in one go.</summary>
+    /// <summary>The frames for one write.</summary>
     /// <param name="Frames">Frames, in order; may be empty.</param>
-    /// <param name="LastWord">If there is one, it is written behind the frames, and nothing after it.</param>
-    /// <param name="MakesRoom">A publisher waited for room, and has it now.</param>
+    /// <param name="LastWord">If set, a close frame with this reason follows the frames and ends the stream.</param>
+    /// <param name="MakesRoom">Whether a publisher that waited for capacity may now continue.</param>
     internal readonly record struct Batch(List<EncodedFrame> Frames, LinkCloseReason? LastWord, bool MakesRoom);
 }

@@ -1,8 +1,8 @@
 namespace HyperToken.Links;
 
 /// <summary>
-/// Bounds what one link has brought into its peer's mailbox and the peer has not taken yet, in frames and in bytes: a reader that
-/// comes too far waits here, and the sender with it. One reader; the peer gives back from any thread.
+/// Limits the unprocessed frames and bytes from one link in the peer's mailbox. At the limit the reader waits, which applies back-pressure
+/// to the sender. One reader acquires credit; any thread may release it.
 /// </summary>
 internal sealed class ReadCredit
 {
@@ -41,13 +41,13 @@ internal sealed class ReadCredit
             if (!mustWait)
                 return ValueTask.CompletedTask;
 
-            // The peer's actor does not go on to do the reader's work.
+            // Continue asynchronously, so that the reader does not run on the thread of the peer's actor.
             _waiting = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             return new ValueTask(_waiting.Task);
         }
     }
 
-    /// <summary>The peer has taken a frame out of its mailbox, or several.</summary>
+    /// <summary>Returns the credit for frames that the peer has taken from its mailbox.</summary>
     public void Release(int bytes, int frames = 1)
     {
         TaskCompletionSource? released = null;
@@ -56,7 +56,7 @@ internal sealed class ReadCredit
             _frames -= frames;
             _bytes -= bytes;
 
-            // The frame that waits is counted already. Half of the room at once, so that the reader is not woken for every frame.
+            // The waiting frame is already counted. Resume only at half capacity, so that the reader is not woken for every frame.
             if (_waiting is not null && (_frames == 1 || (_frames - 1 <= _maxFrames / 2 && _bytes <= _maxBytes / 2)))
                 (released, _waiting) = (_waiting, null);
         }
@@ -64,7 +64,7 @@ internal sealed class ReadCredit
         released?.TrySetResult();
     }
 
-    /// <summary>Lets the reader go, to find that its stream has ended.</summary>
+    /// <summary>Unblocks the reader, so that it sees the end of its stream.</summary>
     public void Abort()
     {
         TaskCompletionSource? released;

@@ -5,8 +5,8 @@ using HyperToken.Peers;
 namespace HyperToken.Links;
 
 /// <summary>
-/// A peer as the other side of in-process links, from its start to its end: whoever dials while it restarts waits in its mailbox.
-/// It owns every connection, in use or not, so that none outlives the peer. The <see cref="LinkBook"/> says which ones are in use.
+/// A peer's endpoint for in-process links. It survives restarts, during which incoming links queue in the peer's mailbox. It owns every
+/// connection, in use or not, so that none outlives the peer. The <see cref="LinkBook"/> records which are in use.
 /// </summary>
 internal sealed class InProcessEndpoint
 {
@@ -22,16 +22,15 @@ internal sealed class InProcessEndpoint
         Observer = observer;
     }
 
-    /// <summary>Who it is, as it is to be known now.</summary>
+    /// <summary>The peer's current contact record.</summary>
     public Contact Contact => _contact;
 
-    /// <summary>The peer's actor, which gets the frames and hears of links that open and close.</summary>
+    /// <summary>The peer's actor, which receives frames and is notified when links open and close.</summary>
     public IActorRef Peer { get; }
 
-    /// <summary>Sees what the peer does.</summary>
     public IPeerObserver? Observer { get; }
 
-    /// <summary>What is open now.</summary>
+    /// <summary>A snapshot of the open links and channels.</summary>
     public IReadOnlyList<IAttachment> Open
     {
         get
@@ -41,7 +40,7 @@ internal sealed class InProcessEndpoint
         }
     }
 
-    /// <summary>The peer is to be known otherwise from now on: by whoever connects later, and over every open link.</summary>
+    /// <summary>Updates the peer's contact record, for future connections and on every open link.</summary>
     public void SelfChanged(Contact contact)
     {
         _contact = contact;
@@ -49,41 +48,41 @@ internal sealed class InProcessEndpoint
             link.SelfChanged();
     }
 
-    /// <summary>Notes an open link; false when the peer has gone meanwhile.</summary>
+    /// <summary>Registers an open connection. Returns false if the peer has stopped.</summary>
     public bool TryAttach(IAttachment link)
     {
         lock (_links)
             return !_isClosed && _links.Add(link);
     }
 
-    /// <summary>Notes what an open channel has become; false when the peer has gone meanwhile, or the channel has closed.</summary>
+    /// <summary>
+    /// Replaces a channel with the link that runs on it. Returns false if the peer has stopped or the channel has closed.
+    /// </summary>
     public bool TryReplace(IAttachment channel, IAttachment link)
     {
         lock (_links)
             return !_isClosed && _links.Remove(channel) && _links.Add(link);
     }
 
-    /// <summary>A link has closed.</summary>
     public void Detach(IAttachment link)
     {
         lock (_links)
             _links.Remove(link);
     }
 
-    /// <summary>Whether the peer has gone.</summary>
+    /// <summary>Whether the peer has stopped.</summary>
     public bool IsClosed => _isClosed;
 
-    /// <summary>The peer starts anew: closes every link, and accepts new ones.</summary>
+    /// <summary>Closes every link for a restart of the peer, but keeps accepting new links.</summary>
     public void BeginRestart()
     {
         _isRestarting = true;
         CloseLinks();
     }
 
-    /// <summary>The peer has started anew.</summary>
     public void EndRestart() => _isRestarting = false;
 
-    /// <summary>The owner of the links stops, with its peer: closes every link, and accepts no new one unless the peer is about to start anew.</summary>
+    /// <summary>Closes every link when the transport stops with its peer. New links are accepted only if the peer is restarting.</summary>
     public void OwnerStopped()
     {
         if (_isRestarting)
@@ -92,7 +91,7 @@ internal sealed class InProcessEndpoint
             Close();
     }
 
-    /// <summary>The peer has gone: closes every link, and accepts no new one.</summary>
+    /// <summary>Closes every link, and rejects new links.</summary>
     public void Close()
     {
         lock (_links)

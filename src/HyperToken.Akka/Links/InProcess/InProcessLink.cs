@@ -8,8 +8,8 @@ using HyperToken.Peers;
 namespace HyperToken.Links;
 
 /// <summary>
-/// One side of a direct link between two peers of a process: a reference to the other's actor. Frames are real, encoded bytes.
-/// What waits for the link lies in the other's mailbox, which nothing can be taken out of: there a new payload is dropped, not the oldest.
+/// One side of a direct link between two peers in a process. It sends encoded frames straight to the other peer's actor. That actor's
+/// mailbox acts as the send queue and cannot evict frames, so an overflow drops the newest payload, not the oldest.
 /// </summary>
 internal sealed class InProcessLink : ILink
 {
@@ -51,7 +51,7 @@ internal sealed class InProcessLink : ILink
 
     private long QueuedBytes => Volatile.Read(ref _bytesOut) - Volatile.Read(ref _other._bytesIn);
 
-    /// <summary>Opens a link and tells the dialled peer; false when either peer has gone.</summary>
+    /// <summary>Opens a link and notifies the dialled peer. Returns false if either peer has stopped.</summary>
     public static bool TryOpen(InProcessEndpoint near, InProcessEndpoint far, LinkSettings limits, out InProcessLink atNear)
     {
         var connection = new Connection();
@@ -111,7 +111,7 @@ internal sealed class InProcessLink : ILink
         if (!IsFull)
             return true;
 
-        // First the wish, then the question again: the other side asks for the wish after it has made room.
+        // Register the callback, then check again: the other side may have freed capacity before the callback was set.
         Interlocked.Exchange(ref _onRoom, onRoom);
         return _connection.IsClosed || !IsFull;
     }
@@ -126,7 +126,7 @@ internal sealed class InProcessLink : ILink
         _other.MakeRoom();
     }
 
-    /// <summary>It is seen at once: see <see cref="Remote"/>.</summary>
+    /// <summary>Does nothing, because <see cref="Remote"/> reads the other peer's record directly.</summary>
     public void RemoteChanged(Contact contact)
     {
     }
@@ -161,7 +161,7 @@ internal sealed class InProcessLink : ILink
             Interlocked.Exchange(ref _onRoom, null)?.Invoke();
     }
 
-    /// <summary>What the two sides share.</summary>
+    /// <summary>The state that both sides share.</summary>
     private sealed class Connection
     {
         private int _closed;

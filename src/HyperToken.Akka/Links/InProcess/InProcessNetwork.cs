@@ -15,23 +15,23 @@ internal sealed class InProcessNetwork
 {
     private readonly ConcurrentDictionary<PeerId, InProcessEndpoint?> _endpoints = new();
 
-    /// <summary>Makes both sides of a connection by byte pipes.</summary>
+    /// <summary>Creates both sides of a connection over byte pipes.</summary>
     public Func<string, string, int, (PipeChannel AtNear, PipeChannel AtFar)> Pair { get; set; } = PipeChannel.Pair;
 
     /// <summary>The number of ids in use.</summary>
     public int Count => _endpoints.Count;
 
-    /// <summary>Reserves an id for a peer that is about to start; false when one with this id runs already.</summary>
+    /// <summary>Reserves an id for a peer that is about to start. Returns false if the id is in use.</summary>
     public bool TryReserve(in PeerId id) => _endpoints.TryAdd(id, null);
 
-    /// <summary>Gives the id back when its peer has stopped, and closes what links it has.</summary>
+    /// <summary>Releases the id of a stopped peer, and closes the peer's links.</summary>
     public void Release(in PeerId id)
     {
         if (_endpoints.TryRemove(id, out var endpoint))
             endpoint?.Close();
     }
 
-    /// <summary>Makes a peer reachable; one that starts anew has never ceased to be.</summary>
+    /// <summary>Makes a peer reachable. A restarting peer keeps its existing endpoint.</summary>
     public InProcessEndpoint Listen(Contact contact, IActorRef peer, IPeerObserver? observer = null)
     {
         if (!TryFind(contact.Id, out var endpoint) || endpoint.IsClosed)
@@ -41,14 +41,13 @@ internal sealed class InProcessNetwork
         return endpoint;
     }
 
-    /// <summary>Who listens under an id.</summary>
     public bool TryFind(in PeerId id, [NotNullWhen(true)] out InProcessEndpoint? endpoint) =>
         _endpoints.TryGetValue(id, out endpoint) && endpoint is not null;
 
-    /// <summary>Opens a direct link and tells the other side; false when nobody listens under that id.</summary>
-    /// <param name="from">Who dials.</param>
-    /// <param name="to">Who is dialled.</param>
-    /// <param name="limits">What the link may hold.</param>
+    /// <summary>Opens a direct link and notifies the other side. Returns false if no peer has that id.</summary>
+    /// <param name="from">The dialling peer.</param>
+    /// <param name="to">The id of the peer to dial.</param>
+    /// <param name="limits">The link's limits.</param>
     /// <param name="first">The first frame, if there is one.</param>
     /// <param name="now">The time.</param>
     /// <param name="link">The dialler's side of the link.</param>
@@ -59,7 +58,7 @@ internal sealed class InProcessNetwork
         if (!TryFind(to, out var remote) || !InProcessLink.TryOpen(from, remote, limits, out var near))
             return false;
 
-        // If both have dialled, the other side may have closed this link already. It reads the frame all the same.
+        // If both peers have dialled, the other side may already have closed this link. It still reads the frame.
         near.Used(now);
         if (first is { } frame)
             near.HandOver(frame);
@@ -69,8 +68,8 @@ internal sealed class InProcessNetwork
     }
 
     /// <summary>
-    /// Connects two peers by byte pipes, as a network would, and tells the other side, which does not know who dials until the hello;
-    /// false when nobody listens under that id.
+    /// Connects two peers over byte pipes and notifies the other side. As on a network, that side learns the dialler's id only from its
+    /// hello. Returns false if no peer has the given id.
     /// </summary>
     public bool TryConnect(InProcessEndpoint from, in PeerId to, LinkSettings limits, [NotNullWhen(true)] out PipeChannel? channel)
     {

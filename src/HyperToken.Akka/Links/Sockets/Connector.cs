@@ -8,16 +8,16 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Links.Sockets;
 
 /// <summary>
-/// Connects a peer to others over the network. That takes a while: frames wait, and the transport hears of the outcome in a
-/// message, <see cref="Dialled"/> or <see cref="DialFailed"/>.
+/// Opens a peer's network connections asynchronously. Frames are queued meanwhile, and the transport receives the outcome as
+/// <see cref="Dialled"/> or <see cref="DialFailed"/>.
 /// </summary>
 internal sealed class Connector(IReadOnlyList<IDialler> diallers, Dials dials, IActorRef transport, LimitLog limits)
 {
     private readonly CancellationTokenSource _stop = new();
 
-    /// <summary>Connects to a contact, unless a connection is already on its way.</summary>
+    /// <summary>Connects to a contact, unless an attempt is already pending.</summary>
     /// <param name="contact">The contact.</param>
-    /// <param name="frame">Waits for the connection; null asks for the link alone.</param>
+    /// <param name="frame">The frame to send once connected, or null to only open the link.</param>
     /// <param name="now">The current time.</param>
     /// <returns>False if the frame cannot be sent.</returns>
     public bool TryConnect(Contact contact, Frame? frame, Instant now)
@@ -33,7 +33,7 @@ internal sealed class Connector(IReadOnlyList<IDialler> diallers, Dials dials, I
 
     /// <summary>Connects to the peer that listens at an address.</summary>
     /// <param name="address">The address.</param>
-    /// <param name="asker">Is told why if that fails. Otherwise the transport answers.</param>
+    /// <param name="asker">Receives any failure. On success, the transport replies instead.</param>
     public async Task ConnectAsync(string address, IActorRef asker)
     {
         try
@@ -54,8 +54,8 @@ internal sealed class Connector(IReadOnlyList<IDialler> diallers, Dials dials, I
         }
     }
 
-    /// <summary>Ends the wait for a contact that was reached, or could not be, and dials the next one.</summary>
-    /// <returns>The frames that waited for the connection; null if it was dialled before a restart, so that nothing waits for it.</returns>
+    /// <summary>Completes a successful or failed attempt, and starts the next queued attempts.</summary>
+    /// <returns>The frames queued for the connection; null if the attempt started before a restart.</returns>
     public IReadOnlyList<Frame?>? End(Contact contact, bool isReached, Instant now)
     {
         var frames = dials.End(contact, isReached, now);
@@ -65,7 +65,7 @@ internal sealed class Connector(IReadOnlyList<IDialler> diallers, Dials dials, I
         return frames;
     }
 
-    /// <summary>Gives up all connections that are being opened.</summary>
+    /// <summary>Cancels all pending connection attempts.</summary>
     public void Stop() => _stop.Cancel();
 
     private IDialler? DiallerFor(string address) => diallers.FirstOrDefault(dialler => dialler.Reaches(address));
@@ -78,14 +78,14 @@ internal sealed class Connector(IReadOnlyList<IDialler> diallers, Dials dials, I
 
     private DialFailed Failed(Contact contact, Exception failure)
     {
-        // Contacts that are gone are routine. A wrong certificate stays until an operator replaces it.
+        // Unreachable contacts are routine, but an invalid certificate needs an operator.
         if (failure is DialException { NeedsOperator: true })
             limits.WarnOf(nameof(DialException.NeedsOperator), failure.Message);
 
         return new DialFailed(contact, failure.Message);
     }
 
-    /// <summary>A connection is open, and the other side has proven who it is.</summary>
+    /// <summary>A connection is open, and the other side has proven its id.</summary>
     internal sealed record Dialled(Contact Contact, IByteChannel Channel, IActorRef? IntroducedTo)
         : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 

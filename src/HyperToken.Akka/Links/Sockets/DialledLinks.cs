@@ -3,7 +3,7 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Links.Sockets;
 
-/// <summary>Tells <see cref="Dials"/> how the links have ended that this peer has dialled: a dial can succeed and be in vain.</summary>
+/// <summary>Reports to <see cref="Dials"/> how outgoing links ended, because a link can close right after a successful dial.</summary>
 /// <param name="dials">Decides when an address is dialled again.</param>
 /// <param name="isLinked">Whether some link to a peer is open.</param>
 internal sealed class DialledLinks(Dials dials, Func<PeerId, bool> isLinked)
@@ -18,7 +18,9 @@ internal sealed class DialledLinks(Dials dials, Func<PeerId, bool> isLinked)
         _latest[dialled.Id] = (link, dialled.Address, now);
     }
 
-    /// <summary>Judges the latest link to a peer if it has closed. Call it before a dial too: closing takes a while to end.</summary>
+    /// <summary>
+    /// Reports the latest link to a peer if it has closed. Also call it before a dial, because a closed link takes time to end.
+    /// </summary>
     public void Review(in PeerId peer, Instant now)
     {
         if (!_latest.TryGetValue(peer, out var latest) || latest.Link.IsOpen)
@@ -31,7 +33,7 @@ internal sealed class DialledLinks(Dials dials, Func<PeerId, bool> isLinked)
             dials.OnBriefLink(latest.Address, now);
     }
 
-    /// <summary>Whether an address has to be left alone, for a caller that does not know the peer there.</summary>
+    /// <summary>Whether an address is in back-off, for a caller that does not know the peer's id.</summary>
     public bool IsPaused(string address, Instant now)
     {
         foreach (var (peer, _) in _latest.Where(each => each.Value.Address == address).ToArray())

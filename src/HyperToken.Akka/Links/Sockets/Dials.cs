@@ -6,20 +6,22 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Links.Sockets;
 
 /// <summary>
-/// Keeps track of the connections that a peer is opening: which frames wait for each, and which connections wait for their turn. After a failure
-/// it leaves an address alone for a while, and so it does if links to it close at once. Everything is bounded.
+/// Tracks a peer's running and queued connection attempts, and the frames queued for each. It backs off from an address after a failure, or
+/// if links to it close immediately. All collections are bounded.
 /// </summary>
 internal sealed class Dials
 {
-    /// <summary>How many frames may wait for one connection. Further ones are refused.</summary>
+    /// <summary>The maximum number of frames queued for one connection. Further frames are rejected.</summary>
     private const int MaxFrames = 256;
 
     private const int MaxAddresses = 4096;
 
-    /// <summary>The longest pause before an address that could not be reached is dialled again. The first pause is a second, and each is twice as long as the last.</summary>
+    /// <summary>The back-off for an unreachable address starts at one second and doubles up to this limit.</summary>
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
 
-    /// <summary>The same for an address whose links close at once. It is shorter, because somebody is there and may soon accept.</summary>
+    /// <summary>
+    /// The limit for an address whose links close immediately. It is lower, because a peer runs there and may soon accept.
+    /// </summary>
     private static readonly TimeSpan LongestBriefPause = TimeSpan.FromSeconds(8);
 
     private readonly Dictionary<PeerId, List<Frame?>> _dials = [];
@@ -39,23 +41,23 @@ internal sealed class Dials
         _briefBackoff = new DialBackoff(MaxAddresses, random) { Limit = LongestBriefPause };
     }
 
-    /// <summary>What the caller has to do for a frame.</summary>
+    /// <summary>The action that the caller must take for a frame.</summary>
     public enum Verdict
     {
         /// <summary>Dial the contact now; the frame waits for the connection.</summary>
         Begin,
 
-        /// <summary>Do nothing; the frame waits for a connection that is on its way.</summary>
+        /// <summary>Do nothing; the frame waits for a pending connection.</summary>
         Wait,
 
         /// <summary>Report that the frame cannot be sent.</summary>
         Refuse,
     }
 
-    /// <summary>Whether no further connection may be opened or wait for its turn.</summary>
+    /// <summary>Whether both the running and the queued attempts are at their limits.</summary>
     public bool IsFull => _dialling >= _maxDialling && _waiting.Count >= _maxWaiting;
 
-    /// <summary>Queues a frame for a contact without a link; null asks for the link alone.</summary>
+    /// <summary>Queues a frame for a contact without a link. A null frame only opens the link.</summary>
     public Verdict Add(Contact contact, Frame? frame, Instant now)
     {
         if (_dials.TryGetValue(contact.Id, out var frames))
@@ -81,8 +83,8 @@ internal sealed class Dials
         return Verdict.Begin;
     }
 
-    /// <summary>Notes that a contact was reached, or could not be.</summary>
-    /// <returns>The frames that waited for the connection; null if it was dialled before a restart, so that nothing waits for it.</returns>
+    /// <summary>Records the outcome of a connection attempt.</summary>
+    /// <returns>The frames queued for the connection; null if the attempt started before a restart.</returns>
     public IReadOnlyList<Frame?>? End(Contact contact, bool isReached, Instant now)
     {
         if (isReached)
@@ -97,7 +99,10 @@ internal sealed class Dials
         return frames;
     }
 
-    /// <summary>Notes a link that has closed at once. A single one is routine: both sides have dialled, or the other restarts.</summary>
+    /// <summary>
+    /// Records a link that closed immediately. The first causes no back-off: both sides may have dialled, or the other peer may be
+    /// restarting.
+    /// </summary>
     public void OnBriefLink(string address, Instant now)
     {
         if (_lastWasBrief.Contains(address))
@@ -114,7 +119,7 @@ internal sealed class Dials
 
     public bool IsPausedAfterBriefLinks(string address, Instant now) => !_briefBackoff.MayDial(address, now);
 
-    /// <summary>Notes a link that has served its purpose, and forgets the brief ones before it.</summary>
+    /// <summary>Resets the back-off for short-lived links after a link has worked.</summary>
     public void OnUsefulLink(string address)
     {
         _lastWasBrief.Remove(address);

@@ -4,9 +4,11 @@ namespace HyperToken.Links.Sockets;
 
 /// <summary>
 /// Finds the proxy for links to <c>wss://</c> in the variables <c>HTTPS_PROXY</c> or <c>ALL_PROXY</c>, and the hosts that are reached without one in
-/// <c>NO_PROXY</c>. Links to <c>ws://</c> are never sent through a proxy: few let such a connection through, and most of these links stay within one network.
+/// <c>NO_PROXY</c>. Links to <c>ws://</c> are never sent through a proxy: few proxies allow such connections, and most of these links stay within one network.
 /// </summary>
-/// <remarks>.NET reads the same variables, but it sends connections to the own machine through the proxy, and knows neither <c>*</c> nor 10.0.0.0/8.</remarks>
+/// <remarks>
+/// .NET reads the same variables, but it proxies loopback connections, and supports neither <c>*</c> nor ranges such as 10.0.0.0/8.
+/// </remarks>
 internal sealed class EnvironmentProxy : IWebProxy
 {
     private readonly Uri? _proxy;
@@ -36,7 +38,10 @@ internal sealed class EnvironmentProxy : IWebProxy
     public bool IsBypassed(Uri host) =>
         _proxy is null || host.Scheme is not ("wss" or "https") || host.IsLoopback || _direct.Any(direct => Matches(direct, host));
 
-    /// <summary>Whether an entry names a host: <c>*</c>, a name with everything below it, an address or a range of them; each with a port if it holds for that one only.</summary>
+    /// <summary>
+    /// Whether a <c>NO_PROXY</c> entry matches a host. An entry is <c>*</c>, a domain with its subdomains, an IP address or a CIDR range. A
+    /// domain or an address may be restricted to one port.
+    /// </summary>
     private static bool Matches(string direct, Uri host)
     {
         if (direct == "*")

@@ -4,12 +4,12 @@ using System.Net.Sockets;
 namespace HyperToken.Links.Sockets;
 
 /// <summary>
-/// Connects to a name with several addresses (RFC 8305). If an address does not answer at once, it tries the next one as well, and uses whichever
-/// answers first. So an address that swallows everything costs a moment, and not the whole time limit.
+/// Connects to a host with several addresses (RFC 8305). If an address does not respond promptly, the next is tried in parallel, and the
+/// first connection wins. An address that drops all packets therefore costs a short delay, not the whole time-out.
 /// </summary>
 internal static class HappyEyeballs
 {
-    /// <summary>How long an address has before the next one is tried beside it.</summary>
+    /// <summary>The delay before the next address is tried in parallel.</summary>
     private static readonly TimeSpan HeadStart = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Connects to one of the addresses of a host by TCP.</summary>
@@ -34,7 +34,9 @@ internal static class HappyEyeballs
         }
     }
 
-    /// <summary>Puts addresses of IPv6 and IPv4 in turns, so that a machine without one of them does not try all of that kind first.</summary>
+    /// <summary>
+    /// Alternates IPv6 and IPv4 addresses, so that a machine that lacks one family does not try all of its addresses first.
+    /// </summary>
     internal static IReadOnlyList<IPAddress> InTurns(IReadOnlyList<IPAddress> addresses) =>
     [
         .. addresses.GroupBy(address => address.AddressFamily)
@@ -43,7 +45,7 @@ internal static class HappyEyeballs
             .Select(ranked => ranked.address),
     ];
 
-    /// <summary>Opens connections one after the other until one is open, and closes the others.</summary>
+    /// <summary>Starts staggered connection attempts, returns the first that succeeds, and closes the rest.</summary>
     internal static async Task<Stream> RaceAsync(
         IReadOnlyList<IPAddress> addresses, TimeSpan headStart, Func<IPAddress, CancellationToken, Task<Stream>> open, CancellationToken stop)
     {

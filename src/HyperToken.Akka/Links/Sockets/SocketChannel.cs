@@ -20,8 +20,8 @@ internal abstract class SocketChannel : IByteChannel
     private volatile bool _isSent;
 
     /// <param name="remoteName">A name for the other side, for actors and logs.</param>
-    /// <param name="bytes">About how many bytes may wait in either direction.</param>
-    /// <param name="pieceBytes">About how many bytes to send or receive at once.</param>
+    /// <param name="bytes">The approximate buffer size for each direction.</param>
+    /// <param name="pieceBytes">The approximate size of one send or receive.</param>
     protected SocketChannel(string remoteName, int bytes, int pieceBytes)
     {
         (RemoteName, _pieceBytes) = (remoteName, pieceBytes);
@@ -39,7 +39,7 @@ internal abstract class SocketChannel : IByteChannel
 
     public PipeWriter Output => _out.Writer;
 
-    /// <summary>Ends when the channel has closed its connection.</summary>
+    /// <summary>Completes when the channel has closed its connection.</summary>
     public Task Ended { get; private set; } = Task.CompletedTask;
 
     protected long Received => Volatile.Read(ref _received);
@@ -58,10 +58,10 @@ internal abstract class SocketChannel : IByteChannel
         Finish();
     }
 
-    /// <summary>Ends both directions at once. The reader finds a stream without its last word.</summary>
+    /// <summary>Ends both directions immediately. The reader sees the stream end without a close frame.</summary>
     public void Cut() => _stop.CancelAfter(TimeSpan.Zero);
 
-    /// <summary>Begins to move bytes. The constructor of each kind calls it last.</summary>
+    /// <summary>Starts sending and receiving. Each subclass calls it at the end of its constructor.</summary>
     protected void Start() => Ended = RunAsync();
 
     /// <summary>Returns the number of bytes received, or null at the end of the stream.</summary>
@@ -69,10 +69,10 @@ internal abstract class SocketChannel : IByteChannel
 
     protected abstract ValueTask SendAsync(ReadOnlyMemory<byte> bytes, CancellationToken stop);
 
-    /// <summary>Sends what the connection has buffered, because nothing else waits.</summary>
+    /// <summary>Flushes the connection's buffer. Called when no more data is pending.</summary>
     protected virtual Task FlushAsync(CancellationToken stop) => Task.CompletedTask;
 
-    /// <summary>Says that nothing more will be sent.</summary>
+    /// <summary>Signals that nothing more will be sent.</summary>
     protected virtual Task EndSendingAsync(CancellationToken stop) => Task.CompletedTask;
 
     /// <summary>Closes the connection, after both directions have ended.</summary>
@@ -104,7 +104,7 @@ internal abstract class SocketChannel : IByteChannel
     {
         try
         {
-            // A piece that is mostly filled is not worth another read.
+            // Ask for at least half a buffer, because a smaller remainder is not worth a read.
             while (await ReceiveAsync(_in.Writer.GetMemory(_pieceBytes / 2), _stop.Token).ConfigureAwait(false) is { } count)
             {
                 Volatile.Write(ref _received, _received + count);
@@ -116,7 +116,7 @@ internal abstract class SocketChannel : IByteChannel
         }
         catch (Exception lost) when (IsLoss(lost))
         {
-            // The reader notices: its stream ends without a last word.
+            // The reader notices: its stream ends without a close frame.
         }
         finally
         {

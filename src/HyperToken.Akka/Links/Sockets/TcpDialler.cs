@@ -4,17 +4,19 @@ using System.Net.Sockets;
 namespace HyperToken.Links.Sockets;
 
 /// <summary>Opens TCP connections to names and addresses.</summary>
-/// <param name="timeout">The time that the other side has, from the moment its name is resolved: a slow name server is not its fault.</param>
+/// <param name="timeout">
+/// The connect time-out. It starts after name resolution, so that a slow name server does not count against the peer.
+/// </param>
 internal sealed class TcpDialler(TimeSpan timeout)
 {
     /// <summary>Finds the addresses of a name.</summary>
     public Func<string, CancellationToken, Task<IPAddress[]>> Resolve { get; init; } = Dns.GetHostAddressesAsync;
 
-    /// <summary>How long that may take. A resolver waits 5 s for each dead name server before it asks the next.</summary>
+    /// <summary>The time-out for name resolution. A resolver waits 5 s for each dead name server before it asks the next.</summary>
     public TimeSpan ResolveLimit { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <param name="host">The other side.</param>
-    /// <param name="limit">Ends the attempt. Its time begins anew when the name is resolved.</param>
+    /// <param name="limit">Cancels the attempt. Its timer restarts when the name is resolved.</param>
     public async ValueTask<Stream> OpenAsync(DnsEndPoint host, CancellationTokenSource limit)
     {
         IPAddress[] addresses;

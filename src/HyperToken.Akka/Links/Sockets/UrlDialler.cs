@@ -8,20 +8,19 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Links.Sockets;
 
 /// <summary>
-/// Connects to peers at addresses that begin with <c>ws://</c> or <c>wss://</c>. At <c>ws://</c> it tries TLS on TCP first. Proxies, the servers of
-/// applications and older peers refuse that, and get a WebSocket, inside which the handshake agrees on TLS if it can.
+/// Connects to peers at <c>ws://</c> and <c>wss://</c> addresses. For <c>ws://</c>, it first tries TLS directly over TCP. Proxies,
+/// application servers and older peers reject that, so it falls back to a WebSocket, inside which the handshake negotiates TLS if possible.
 /// </summary>
 internal sealed class UrlDialler(PeerAuthentication authentication, LinkSettings settings) : IDialler
 {
     private const int MaxWebSocketHosts = 1024;
     private static readonly TimeSpan TryTcpAgainAfter = TimeSpan.FromMinutes(10);
 
-    /// <summary>The hosts that have accepted only a WebSocket, and when. Their logs are spared further attempts.</summary>
+    /// <summary>The hosts that accepted only a WebSocket, with timestamps. Further TLS attempts would only clutter their logs.</summary>
     private readonly ConcurrentDictionary<string, long> _webSocketHosts = new();
 
     public TcpDialler Tcp { get; init; } = new(settings.HandshakeTimeout);
 
-    /// <summary>Whether an address is such a URL.</summary>
     public static bool Reaches(string address) =>
         address.StartsWith("ws://", StringComparison.Ordinal) || address.StartsWith("wss://", StringComparison.Ordinal);
 
@@ -62,7 +61,7 @@ internal sealed class UrlDialler(PeerAuthentication authentication, LinkSettings
         return socket;
     }
 
-    /// <summary>Returns null if somebody is there who does not answer with a peer's TLS.</summary>
+    /// <summary>Returns null if the server accepts the connection but does not complete a peer's TLS handshake.</summary>
     private async Task<IByteChannel?> TryTcpAsync(Uri uri, CancellationTokenSource limit)
     {
         var connection = await Tcp.OpenAsync(new DnsEndPoint(uri.IdnHost, uri.Port), limit).ConfigureAwait(false);

@@ -4,7 +4,7 @@ using HyperToken.Links.Channels;
 
 namespace HyperToken.Links.Sockets;
 
-/// <summary>Makes a byte stream of a WebSocket: the contents of its binary messages, one after the other.</summary>
+/// <summary>A byte stream that consists of the binary messages of a WebSocket.</summary>
 internal sealed class WebSocketChannel : SocketChannel, IByteChannel
 {
     private const int PieceBytes = 16 << 10;
@@ -13,7 +13,7 @@ internal sealed class WebSocketChannel : SocketChannel, IByteChannel
 
     /// <param name="socket">An open socket. The channel owns it from now on.</param>
     /// <param name="remoteName">A name for the other side, for actors and logs.</param>
-    /// <param name="bytes">About how many bytes may wait in either direction.</param>
+    /// <param name="bytes">The approximate buffer size for each direction.</param>
     /// <param name="isSecure">Whether this end of the socket uses <c>wss://</c>.</param>
     public WebSocketChannel(WebSocket socket, string remoteName, int bytes, bool isSecure)
         : base(remoteName, bytes, PieceBytes)

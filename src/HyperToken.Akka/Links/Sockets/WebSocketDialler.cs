@@ -9,7 +9,7 @@ namespace HyperToken.Links.Sockets;
 internal sealed class WebSocketDialler(TcpDialler tcp, LinkSettings settings)
 {
     /// <summary>
-    /// The WebSocket subprotocol by which a server distinguishes peers from clients of a relay, whatever path a proxy between them has made of the address.
+    /// The WebSocket subprotocol by which a server distinguishes peers from clients of a relay, even if a proxy rewrites the path.
     /// Servers of earlier versions ignore it.
     /// </summary>
     public const string Protocol = "hypertoken-overlay";
@@ -37,7 +37,7 @@ internal sealed class WebSocketDialler(TcpDialler tcp, LinkSettings settings)
         }
         catch (WebSocketException) when (!limit.IsCancellationRequested)
         {
-            // The proxy may not know hosts of this network, and nobody has named them in NO_PROXY.
+            // Retry directly: the host may be internal, unknown to the proxy, and missing from NO_PROXY.
             return await ConnectAsync(uri, proxy: null, limit).ConfigureAwait(false);
         }
     }
@@ -75,7 +75,7 @@ internal sealed class WebSocketDialler(TcpDialler tcp, LinkSettings settings)
         }
     }
 
-    /// <summary>Says what an answer of the other web server means; null if its own words say more.</summary>
+    /// <summary>Explains an HTTP status. Returns null if the original error is more informative.</summary>
     private static string? Explain(HttpStatusCode status, Uri uri) => status switch
     {
         HttpStatusCode.BadRequest when uri.Scheme == Uri.UriSchemeWs => $"it answers with status 400. {TlsAdvice(uri)}",

@@ -6,8 +6,7 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Links.Tls;
 
 /// <summary>
-/// Holds a peer's certificate from its first use until the peer stops. Windows and macOS keep its key on disk for that long. Any thread may
-/// call it.
+/// Holds a peer's certificate from its first use until the peer stops. Windows and macOS keep its key on disk for that long. Thread-safe.
 /// </summary>
 internal sealed class OwnCertificate(Func<SslStreamCertificateContext> create) : IDisposable
 {
@@ -15,7 +14,9 @@ internal sealed class OwnCertificate(Func<SslStreamCertificateContext> create) :
     private SslStreamCertificateContext? _context;
     private bool _isDisposed;
 
-    /// <summary>Is told why the certificate cannot be made. Otherwise that would look like a fault of each peer that connects.</summary>
+    /// <summary>
+    /// Called when the certificate cannot be created. Without a warning, each connecting peer would appear to be at fault.
+    /// </summary>
     public Action<string>? Warn { get; set; }
 
     /// <exception cref="AuthenticationException">

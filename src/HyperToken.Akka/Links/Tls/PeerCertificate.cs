@@ -5,7 +5,9 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Links.Tls;
 
-/// <summary>A certificate that a peer makes for its own key. Only the key counts, because the peer's id is its hash: names and dates mean nothing.</summary>
+/// <summary>
+/// A self-signed certificate for a peer's key. Only the key matters, because its hash is the peer's id. Names and dates are ignored.
+/// </summary>
 internal static class PeerCertificate
 {
     /// <summary>RFC 5280, 4.1.2.5 names this date for certificates that do not expire.</summary>
@@ -19,7 +21,7 @@ internal static class PeerCertificate
         CryptographicOperations.ZeroMemory(secret);
         var certificate = Loadable(new CertificateRequest("CN=HyperToken peer", key, HashAlgorithmName.SHA256).CreateSelfSigned(DateTimeOffset.UnixEpoch, Never));
 
-        // With a list of trusted certificates of its own, .NET does not read those of the system.
+        // An explicit trust list keeps .NET from loading the system's certificates.
         return SslStreamCertificateContext.Create(certificate, additionalCertificates: null, offline: true, SslCertificateTrust.CreateForX509Collection([certificate]));
     }
 

@@ -2,10 +2,10 @@ using System.IO.Pipelines;
 
 namespace HyperToken.Links.Tls;
 
-/// <summary>Makes one stream of two pipes, because <see cref="System.Net.Security.SslStream"/> needs one.</summary>
-/// <param name="input">Brings the other side's bytes.</param>
-/// <param name="output">Accepts this side's.</param>
-/// <param name="close">Is called once, when the stream is disposed; null if the owner of the pipes closes them.</param>
+/// <summary>Combines two pipes into the duplex stream that <see cref="System.Net.Security.SslStream"/> requires.</summary>
+/// <param name="input">The bytes from the other side.</param>
+/// <param name="output">The bytes for the other side.</param>
+/// <param name="close">Called once, when the stream is disposed; null if the owner of the pipes closes them.</param>
 internal sealed class PipeStream(PipeReader input, PipeWriter output, Action? close) : Stream
 {
     private readonly Stream _input = input.AsStream(leaveOpen: true);

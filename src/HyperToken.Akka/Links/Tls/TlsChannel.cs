@@ -8,10 +8,10 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Links.Tls;
 
-/// <summary>A byte stream in TLS that both sides have opened with their own keys, on a TCP connection or inside another channel.</summary>
+/// <summary>A byte stream secured by mutual TLS with the peers' keys, over a TCP connection or inside another channel.</summary>
 internal sealed class TlsChannel : SocketChannel, IByteChannel
 {
-    /// <summary>Room for a whole pack, which then leaves in one write.</summary>
+    /// <summary>Large enough to send a whole pack in one write.</summary>
     private const int PieceBytes = 32 << 10;
 
     private readonly SslStream _stream;
@@ -19,9 +19,9 @@ internal sealed class TlsChannel : SocketChannel, IByteChannel
 
     /// <param name="stream">An authenticated stream. The channel owns it from now on.</param>
     /// <param name="remote">The id of the key in the other side's certificate.</param>
-    /// <param name="below">The channel that carries it, which the stream closes; null on TCP.</param>
+    /// <param name="below">The underlying channel, which the stream closes; null over TCP.</param>
     /// <param name="remoteName">A name for the other side, for actors and logs.</param>
-    /// <param name="bytes">About how many bytes may wait in either direction.</param>
+    /// <param name="bytes">The approximate buffer size for each direction.</param>
     public TlsChannel(SslStream stream, PeerId remote, IByteChannel? below, string remoteName, int bytes)
         : base(remoteName, bytes, PieceBytes)
     {
@@ -39,7 +39,7 @@ internal sealed class TlsChannel : SocketChannel, IByteChannel
 
     public LinkTrust Trust => IsOfMember || _below?.Trust == LinkTrust.Cluster ? LinkTrust.Cluster : LinkTrust.Key;
 
-    /// <summary>WebSockets and Akka.Remote notice a silent other side by themselves.</summary>
+    /// <summary>Only TCP needs the link's keep-alive. WebSockets and Akka.Remote have their own.</summary>
     public long? SignsOfLife => _below is null ? Received : null;
 
     public void OnGreeted() => _below?.OnGreeted();

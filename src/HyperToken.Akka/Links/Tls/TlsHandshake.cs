@@ -8,10 +8,10 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Links.Tls;
 
-/// <summary>Opens mutual TLS with the peers' own keys. It accepts any key: the <see cref="PeerAuthentication"/> that follows decides who may stay.</summary>
+/// <summary>Opens mutual TLS with the peers' own keys. It accepts any key: the <see cref="PeerAuthentication"/> that follows decides whether to admit the peer.</summary>
 internal sealed class TlsHandshake(KeyPair keys, LinkSettings settings)
 {
-    /// <summary>The name in ALPN by which a port tells peers from browsers.</summary>
+    /// <summary>The ALPN name by which a listener distinguishes peers from browsers.</summary>
     public static readonly SslApplicationProtocol Protocol = new("hypertoken/1");
 
     /// <summary>Dispose it when the peer has stopped.</summary>
@@ -23,17 +23,17 @@ internal sealed class TlsHandshake(KeyPair keys, LinkSettings settings)
     public Task<TlsChannel> OpenAsync(Stream connection, string remoteName, bool isDialler, CancellationToken limit) =>
         OpenAsync(connection, below: null, remoteName, isDialler, limit);
 
-    /// <summary>Does the same inside another channel.</summary>
+    /// <summary>Opens TLS inside another channel.</summary>
     public Task<TlsChannel> OpenAsync(IByteChannel below, bool isDialler, CancellationToken limit) =>
         OpenAsync(new PipeStream(below.Input, below.Output, () => below.Close(LinkCloseReason.Gone)), below, below.RemoteName, isDialler, limit);
 
-    /// <summary>Keeps a stranger's certificate from causing downloads of its issuers or of revocation lists.</summary>
+    /// <summary>Keeps an untrusted certificate from causing downloads of its issuers or of revocation lists.</summary>
     private static X509ChainPolicy Offline() =>
         new() { DisableCertificateDownloads = true, RevocationMode = X509RevocationMode.NoCheck, TrustMode = X509ChainTrustMode.CustomRootTrust };
 
     private static bool HasCertificate(object stream, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors) => certificate is not null;
 
-    /// <summary>Checks afterwards, because Windows does not let a program choose its cipher suites.</summary>
+    /// <summary>Checks the cipher suite after the handshake, because Windows does not let a program choose its cipher suites.</summary>
     private static bool IsStrong(SslStream stream) => stream.SslProtocol >= SslProtocols.Tls13 || stream.NegotiatedCipherSuite
         is TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256
         or TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384
@@ -46,7 +46,7 @@ internal sealed class TlsHandshake(KeyPair keys, LinkSettings settings)
         {
             await (isDialler ? stream.AuthenticateAsClientAsync(ClientOptions(), limit) : stream.AuthenticateAsServerAsync(ServerOptions(), limit)).ConfigureAwait(false);
             if (stream.NegotiatedApplicationProtocol != Protocol || stream.RemoteCertificate is not X509Certificate2 certificate)
-                throw new AuthenticationException("The other side is no peer.");
+                throw new AuthenticationException("The other side is not a peer.");
             if (!IsStrong(stream))
                 throw new AuthenticationException($"The other side has chosen {stream.NegotiatedCipherSuite}, which lacks ECDHE or AEAD.");
 
@@ -62,7 +62,7 @@ internal sealed class TlsHandshake(KeyPair keys, LinkSettings settings)
         }
     }
 
-    // A resumed connection would exchange no certificates.
+    // Session resumption is off, because a resumed session exchanges no certificates.
     private SslClientAuthenticationOptions ClientOptions() => new()
     {
         TargetHost = "",
