@@ -5,7 +5,7 @@ using HyperToken.Log;
 
 namespace HyperToken.Clustering;
 
-/// <summary>Shows a peer's log the membership of Akka.Cluster.</summary>
+/// <summary>Adapts the membership of Akka.Cluster for a peer's log.</summary>
 internal sealed class AkkaCluster(ActorSystem system) : ICluster
 {
     private readonly Cluster _cluster = Cluster.Get(system);

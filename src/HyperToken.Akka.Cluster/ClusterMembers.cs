@@ -5,8 +5,8 @@ using HyperToken.Seeds;
 namespace HyperToken.Clustering;
 
 /// <summary>
-/// Names the other members of an Akka cluster as bootstrap peers. Members that the cluster cannot reach are left out for now: they may come back. A member
-/// that was removed never does under the same identity.
+/// Provides the other members of an Akka cluster as bootstrap peers. Unreachable members are skipped until they are reachable again. A
+/// removed member never returns under the same identity.
 /// </summary>
 /// <param name="system">This node.</param>
 /// <param name="role">The role that members must have; null for all members.</param>
@@ -14,7 +14,9 @@ public sealed class ClusterMembers(ActorSystem system, string? role = null) : IM
 {
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>A node that restarts at once often gets in at its second attempt, which Akka.Cluster makes after 10 seconds.</summary>
+    /// <summary>
+    /// A node that restarts immediately often joins only at its second attempt, which Akka.Cluster makes after 10 seconds.
+    /// </summary>
     private static readonly TimeSpan JoinLimit = TimeSpan.FromSeconds(15);
 
     /// <inheritdoc />
@@ -25,7 +27,7 @@ public sealed class ClusterMembers(ActorSystem system, string? role = null) : IM
         if (cluster.State.Members.IsEmpty && !seeds.IsEmpty && seeds.All(seed => seed.Protocol != protocol))
             throw new SeedException($"{system.Name} has not joined its cluster: akka.cluster.seed-nodes must begin with {protocol}://, as its own address does.");
 
-        // A node that has just started learns the members one by one when the cluster has welcomed it, and the leader last.
+        // A joining node learns the members one by one and the leader last, so wait for the leader.
         for (var waited = TimeSpan.Zero; waited < JoinLimit && cluster.State.Leader is null; waited += LookEvery)
             await Task.Delay(LookEvery, stop).ConfigureAwait(false);
 

@@ -10,7 +10,7 @@ namespace HyperToken.Clustering;
 
 /// <summary>
 /// The peer of one node of an Akka cluster. It finds the peers of the other members through the cluster's membership, and is linked to them over
-/// Akka.Remote. It leaves by itself when the actor system shuts down, also when the cluster has downed the node.
+/// Akka.Remote. It leaves automatically when the actor system shuts down, including when the cluster has downed the node.
 /// </summary>
 public sealed class ClusterPeer : IAsyncDisposable
 {
@@ -25,17 +25,19 @@ public sealed class ClusterPeer : IAsyncDisposable
     /// <summary>Publishes objects to the other nodes, and subscribes to what they publish.</summary>
     public HyperTokenTopics Topics { get; }
 
-    /// <summary>Asks all nodes how they are.</summary>
+    /// <summary>Queries the status of all nodes.</summary>
     public NetworkStatus Status { get; }
 
-    /// <summary>Ends when the node has found others, or has tried to once. Until then, what it publishes waits.</summary>
+    /// <summary>
+    /// Completes after the node's first attempt to join the other peers, successful or not. Until then, its published messages are queued.
+    /// </summary>
     public Task Tried => _keeper.Tried;
 
     /// <summary>
     /// Returns the peer of a node. If the peer is starting, or its host has yet to start it, this blocks until it runs.
     /// It does not wait for the cluster.
     /// </summary>
-    /// <exception cref="InvalidOperationException">None was started, and no host will start one.</exception>
+    /// <exception cref="InvalidOperationException">No peer was started, and no host will start one.</exception>
     public static ClusterPeer Of(ActorSystem system)
     {
         ArgumentNullException.ThrowIfNull(system);
@@ -55,18 +57,18 @@ public sealed class ClusterPeer : IAsyncDisposable
 
     /// <summary>Starts the peer of a node. With default options, it takes over a peer that the mediator has started.</summary>
     /// <param name="system">The node. Its provider has to be <c>cluster</c>.</param>
-    /// <param name="options">How it takes part.</param>
-    /// <exception cref="InvalidOperationException">The actor system is no node of a cluster, or has such a peer already.</exception>
-    /// <exception cref="ArgumentException">The options have an address that is none.</exception>
+    /// <param name="options">The peer's options, or null for the defaults.</param>
+    /// <exception cref="InvalidOperationException">The actor system is not a cluster node, or has such a peer already.</exception>
+    /// <exception cref="ArgumentException">The address in the options is invalid.</exception>
     public static async Task<ClusterPeer> StartAsync(ActorSystem system, ClusterPeerOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(system);
         return await TakeOverOrStart(system, options ?? new ClusterPeerOptions()).ConfigureAwait(false);
     }
 
-    /// <summary>Returns the peer of a node, also one that is still starting. If there is none, it starts one.</summary>
+    /// <summary>Returns the node's running or starting peer, or starts a new one.</summary>
     /// <param name="system">The node.</param>
-    /// <param name="options">The options for a node whose host has none.</param>
+    /// <param name="options">The options to use unless the host provides its own.</param>
     internal static Task<ClusterPeer> FindOrStartAsync(ActorSystem system, ClusterPeerOptions options)
     {
         var running = RunningOn(system);
@@ -80,7 +82,7 @@ public sealed class ClusterPeer : IAsyncDisposable
         }
     }
 
-    /// <summary>Returns the peer for a host, which may have been needed before the host came to start it.</summary>
+    /// <summary>Returns the peer for a host. Another component may already have started it on demand.</summary>
     /// <exception cref="InvalidOperationException">The application has started a peer with other options.</exception>
     internal static async Task<ClusterPeer> StartHostedAsync(ActorSystem system)
     {
@@ -89,14 +91,14 @@ public sealed class ClusterPeer : IAsyncDisposable
         return RunningOn(system).Options == options ? peer : throw RunsAlready(system);
     }
 
-    /// <exception cref="InvalidOperationException">The actor system is no node of a cluster.</exception>
+    /// <exception cref="InvalidOperationException">The actor system is not a cluster node.</exception>
     internal static void CheckIsNode(ExtendedActorSystem system)
     {
         if (system.Provider is not Akka.Cluster.ClusterActorRefProvider)
-            throw new InvalidOperationException($"{system.Name} is no node of a cluster: set akka.actor.provider = cluster.");
+            throw new InvalidOperationException($"{system.Name} is not a cluster node: set akka.actor.provider = cluster.");
     }
 
-    /// <summary>Starts a peer that can be linked to those of other nodes, and leaves it to the caller to join them.</summary>
+    /// <summary>Starts a peer that can link to the peers of other nodes. The caller must join it to the network.</summary>
     internal static async Task<HyperTokenPeer> StartPeerAsync(ActorSystem system, PeerOptions options)
     {
         var node = (ExtendedActorSystem)system;
@@ -122,7 +124,7 @@ public sealed class ClusterPeer : IAsyncDisposable
         catch (InvalidActorNameException taken)
         {
             await peer.KillAsync().ConfigureAwait(false);
-            throw new InvalidOperationException($"Another HyperToken peer of {system.Name} takes the links of this node, or is about to stop.", taken);
+            throw new InvalidOperationException($"Another HyperToken peer of {system.Name} already accepts this node's links, or is still stopping.", taken);
         }
     }
 
@@ -170,7 +172,7 @@ public sealed class ClusterPeer : IAsyncDisposable
             peer.HostQueries = [new ClusterQuery(system)];
             var keeper = await SeedKeeper.StartAsync(peer, new SeedOptions { Sources = [new ClusterMembers(system, options.Role)] }).ConfigureAwait(false);
 
-            // The others would get a message from before the join only by repair, after later ones, and nodes that are new would leave it out.
+            // A message published before the join would reach other nodes only by repair and out of order, and new nodes would skip it.
             _ = peer.HoldBroadcastsAsync(keeper.Tried);
             return running.Peer = new ClusterPeer(peer, topics, status, keeper);
         }

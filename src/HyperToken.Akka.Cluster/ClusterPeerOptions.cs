@@ -3,10 +3,10 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Clustering;
 
-/// <summary>Says how a node of a cluster takes part in the overlay. Every option has a default.</summary>
+/// <summary>The options for the peer of a cluster node. Every option has a default.</summary>
 public sealed record ClusterPeerOptions
 {
-    /// <summary>The role of the members that take part. By default all do.</summary>
+    /// <summary>The cluster role of the members that run a peer. By default, all members do.</summary>
     public string? Role { get; init; }
 
     /// <summary>The key of the peer. By default it gets a new one at each start, as the node gets a new identity in the cluster.</summary>
@@ -14,7 +14,7 @@ public sealed record ClusterPeerOptions
 
     /// <summary>
     /// The address at which peers outside the cluster can connect to this node: <c>ws://host:port/overlay</c> or <c>wss://…</c>. A listener of
-    /// HyperToken.Relay has to serve it. By default only members of the cluster can.
+    /// HyperToken.Relay has to serve it. By default only members of the cluster can connect.
     /// </summary>
     public string? Address { get; init; }
 

@@ -1,6 +1,6 @@
 namespace HyperToken.Clustering;
 
-/// <summary>Shows an Akka cluster as one node sees it. This is the answer to <c>cluster</c>.</summary>
+/// <summary>An Akka cluster as one node sees it: the response to the query <c>cluster</c>.</summary>
 /// <param name="Self">The address of that node.</param>
 /// <param name="Leader">The address of the leader; null until the node has joined.</param>
 /// <param name="Unreachable">The number of unreachable members.</param>

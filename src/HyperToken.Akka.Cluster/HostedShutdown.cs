@@ -15,7 +15,7 @@ internal static class HostedShutdown
 {
     private const string Hook = "akka.coordinated-shutdown.run-by-clr-shutdown-hook";
 
-    /// <summary>Adds the settings for that. Those of the application win.</summary>
+    /// <summary>Adds the settings for a shutdown that the host controls. The application's own settings take precedence.</summary>
     public static AkkaConfigurationBuilder WithHostedShutdown(this AkkaConfigurationBuilder akka)
     {
         var config = akka.Configuration.GetOrElse(Config.Empty);
@@ -27,7 +27,9 @@ internal static class HostedShutdown
     public static IHostApplicationLifetime? HostOf(ActorSystem system) =>
         system.Settings.Setup.Get<DependencyResolverSetup>() is { HasValue: true } setup ? setup.Value.DependencyResolver.GetService<IHostApplicationLifetime>() : null;
 
-    /// <summary>Akka.NET's hook also stops in order at SIGHUP and at <see cref="Environment.Exit"/>. The host handles neither.</summary>
+    /// <summary>
+    /// The disabled Akka.NET hook also shuts down gracefully on SIGHUP and <see cref="Environment.Exit"/>. The host handles neither.
+    /// </summary>
     private static void HandleOtherEnds(ActorSystem system)
     {
         var (host, shutdown) = (HostOf(system), CoordinatedShutdown.Get(system));

@@ -11,19 +11,22 @@ public static class HyperTokenHosting
 {
     /// <summary>
     /// Starts the peer of this node together with the actor system. <see cref="ClusterPeer.Of"/> returns it, and the registry has its actor under
-    /// <see cref="HyperTokenPeer"/>. Actors that subscribe as they start belong into a <c>WithActors</c> after this. The health check <c>hypertoken</c>,
-    /// tagged <c>ready</c>, says whether the peer has reached the others. At SIGTERM the web server answers its last requests before the peer leaves.
+    /// <see cref="HyperTokenPeer"/>. Actors that subscribe on start belong in a later <c>WithActors</c> call. The health check <c>hypertoken</c>,
+    /// tagged <c>ready</c>, reports whether the peer has reached other peers. On SIGTERM the web server answers its last requests before the peer leaves.
     /// </summary>
     /// <remarks><c>AddHyperToken</c> does this too, registers <c>ITopics</c>, and reads the host's configuration.</remarks>
-    /// <param name="akka">The actor system. It has to be a node of a cluster.</param>
-    /// <param name="options">How the node takes part.</param>
+    /// <param name="akka">The actor system. It must be a cluster node.</param>
+    /// <param name="options">The peer's options, or null for the defaults.</param>
     public static AkkaConfigurationBuilder WithHyperToken(this AkkaConfigurationBuilder akka, ClusterPeerOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(akka);
         return akka.AddSetup(new HostedPeer.Given(options ?? new ClusterPeerOptions())).WithPeer();
     }
 
-    /// <summary>Adds the steps that every hosted peer needs. They do no harm twice, as with both of our calls.</summary>
+    /// <summary>
+    /// Adds the steps that every hosted peer needs. Safe to call twice, as happens with both <c>WithHyperToken</c> and
+    /// <c>AddHyperToken</c>.
+    /// </summary>
     internal static AkkaConfigurationBuilder WithPeer(this AkkaConfigurationBuilder akka) => akka
         .WithHostedShutdown()
         .StartActors(async (system, registry) =>

@@ -1,8 +1,8 @@
 namespace HyperToken.Clustering;
 
 /// <summary>
-/// The settings that a service usually chooses in code. An option that is null leaves its setting to the section <c>HyperToken</c> of the
-/// host's configuration, which takes all settings, and then to HOCON.
+/// The settings that a service usually chooses in code. A null option falls back to the section <c>HyperToken</c> of the host's
+/// configuration, which accepts every setting, and then to HOCON.
 /// </summary>
 public sealed class HyperTokenOptions
 {

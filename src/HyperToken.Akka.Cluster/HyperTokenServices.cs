@@ -18,20 +18,21 @@ public static class HyperTokenServices
     /// Does what <see cref="HyperTokenHosting.WithHyperToken"/> does, and registers <see cref="ITopics"/> unless the application
     /// has its own. It reads the section <c>HyperToken</c> of the host's configuration. The peer starts before the application's actors.
     /// </summary>
-    /// <param name="services">The services, after <c>AddAkka</c>. The actor system has to be a node of a cluster.</param>
+    /// <param name="services">The services, after <c>AddAkka</c>. The actor system must be a cluster node.</param>
     /// <exception cref="InvalidOperationException"><c>AddAkka</c> has not been called.</exception>
     public static IServiceCollection AddHyperToken(this IServiceCollection services)
     {
         ArgumentNullException.ThrowIfNull(services);
         services.Decorate<AkkaConfigurationBuilder>(Configure);
 
-        // Actors that take ITopics would otherwise block the threads that the peer needs for its start. The host's start reports a failure.
+        // Start the peer early: actors that inject ITopics would otherwise block the threads that it needs to start. A failure is reported
+        // when the host starts.
         services.Decorate<ActorSystem>((system, _) => Task.WaitAny(ClusterPeer.FindOrStartAsync(system, new ClusterPeerOptions())));
         services.AddOptions().TryAddSingleton<ITopics>(provider => ClusterPeer.Of(provider.GetRequiredService<ActorSystem>()).Topics);
         return services;
     }
 
-    /// <summary>Does the same as <see cref="AddHyperToken(IServiceCollection)"/>, with options that win over the configuration.</summary>
+    /// <summary>Does the same as <see cref="AddHyperToken(IServiceCollection)"/>, with options that override the configuration.</summary>
     /// <param name="services">The services, after <c>AddAkka</c>.</param>
     /// <param name="configure">Sets the options.</param>
     public static IServiceCollection AddHyperToken(this IServiceCollection services, Action<HyperTokenOptions> configure)

@@ -9,11 +9,11 @@ using HyperToken.Overlay.Wiring;
 namespace HyperToken.Clustering;
 
 /// <summary>
-/// Tells a peer the other members of its cluster whenever they change. It stops with that peer. A member's peer sends its last messages
-/// while the cluster removes it, so a member that has exited counts until its link closes.
+/// Notifies a peer of every change in the cluster's membership, and stops with that peer. An exited member still counts until its link
+/// closes, because its peer sends its last messages while the cluster removes it.
 /// </summary>
 /// <param name="peer">The peer's actor.</param>
-/// <param name="linked">Lists the addresses of its neighbours.</param>
+/// <param name="linked">Lists the addresses of the peer's neighbours.</param>
 /// <param name="grace">The longest time for which a member counts after its removal.</param>
 internal sealed class MemberWatcher(IActorRef peer, Func<IEnumerable<string>> linked, TimeSpan grace) : UntypedActor, IWithTimers
 {
@@ -65,7 +65,9 @@ internal sealed class MemberWatcher(IActorRef peer, Func<IEnumerable<string>> li
         TellPeer();
     }
 
-    /// <summary>The peer must see the address go before it comes again, or it would take the new process for the old one.</summary>
+    /// <summary>
+    /// The peer must see the address removed before it is added again, or it would mistake the new process for the old one.
+    /// </summary>
     private void EndEarlierLife(UniqueAddress next)
     {
         if (_members.Keys.FirstOrDefault(each => each.Address == next.Address && Timers.IsTimerActive(each)) is not { } earlier)
@@ -85,7 +87,8 @@ internal sealed class MemberWatcher(IActorRef peer, Func<IEnumerable<string>> li
     }
 
     /// <summary>
-    /// A new node learns the members one by one, and the leader last. A downed one sees them all go, although they still run.
+    /// Reports only a reliable view. A new node learns the members one by one and the leader last. A downed node sees all members as
+    /// removed, although they still run.
     /// </summary>
     private void TellPeer()
     {

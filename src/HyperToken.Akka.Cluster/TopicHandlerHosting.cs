@@ -10,10 +10,10 @@ namespace HyperToken.Clustering;
 public static class TopicHandlerHosting
 {
     /// <summary>
-    /// Has a class handle the messages of a topic or a pattern for as long as the node runs. The host needs
+    /// Subscribes a handler class to a topic or a pattern for as long as the node runs. The host needs
     /// <c>AddHyperToken</c> or <see cref="HyperTokenHosting.WithHyperToken"/>. The class needs no registration.
     /// </summary>
-    /// <typeparam name="THandler">The class. Each message gets one of its own, in a scope of its own.</typeparam>
+    /// <typeparam name="THandler">The handler class. Each message gets its own instance and its own scope.</typeparam>
     /// <typeparam name="T">The type of the objects. Subtypes match too.</typeparam>
     public static AkkaConfigurationBuilder WithTopicHandler<THandler, T>(
         this AkkaConfigurationBuilder akka, string topic, SubscriptionOptions<T> options)
@@ -25,7 +25,7 @@ public static class TopicHandlerHosting
             var services = DependencyResolver.For(system).Resolver.GetService<IServiceProvider>();
             var begun = ClusterPeer.Of(system).Topics.HandleAsync<THandler, T>(topic, options, services);
 
-            // It begins when the node has joined its cluster, which may take the rest of the host's start.
+            // Not awaited: the subscription starts when the node has joined its cluster, which may need the host to finish starting.
             _ = begun.ContinueWith(
                 failed =>
                     system.Log.Warning("{Handler} has not begun: {Cause}", typeof(THandler), failed.Exception!.InnerException!.Message),
@@ -33,10 +33,10 @@ public static class TopicHandlerHosting
         });
     }
 
-    /// <summary>Has a class handle the messages of a topic or a pattern.</summary>
-    /// <typeparam name="THandler">The class. Each message gets one of its own, in a scope of its own.</typeparam>
+    /// <summary>Subscribes a handler class to a topic or a pattern.</summary>
+    /// <typeparam name="THandler">The handler class. Each message gets its own instance and its own scope.</typeparam>
     /// <typeparam name="T">The type of the objects. Subtypes match too.</typeparam>
-    /// <returns>The subscription, once it has begun. Dispose it to end it.</returns>
+    /// <returns>The subscription, once it has begun. Dispose it to unsubscribe.</returns>
     public static Task<IAsyncDisposable> HandleAsync<THandler, T>(
         this ITopics topics, string topic, SubscriptionOptions<T> options, IServiceProvider services)
         where THandler : class, ITopicHandler<T>
@@ -49,7 +49,7 @@ public static class TopicHandlerHosting
             var scope = services.CreateAsyncScope();
             await using (scope.ConfigureAwait(false))
             {
-                // The container disposes only what it has made itself.
+                // The container disposes only the instances that it created.
                 var registered = scope.ServiceProvider.GetService<THandler>();
                 var own = registered is null ? create.Value(scope.ServiceProvider, arguments: null) : null;
                 try

@@ -16,7 +16,7 @@ public static class HyperTokenCommandsHosting
     {
         ArgumentNullException.ThrowIfNull(akka);
 
-        // By itself, pbm listens on every network interface.
+        // By default, pbm listens on every network interface.
         return akka.AddHocon("petabridge.cmd.host = 127.0.0.1", HoconAddMode.Append).AddStartup((system, _) =>
         {
             var pbm = PetabridgeCmd.Get(system);

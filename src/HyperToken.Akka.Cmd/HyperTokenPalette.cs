@@ -7,7 +7,7 @@ namespace HyperToken.Commands;
 /// <summary>The commands that pbm shows below <c>hypertoken</c>.</summary>
 internal static class HyperTokenPalette
 {
-    /// <summary>The switch before the beginning of a peer's id.</summary>
+    /// <summary>The switch that selects a peer by a prefix of its id.</summary>
     public const string PeerSwitch = "-p";
 
     private const string IdSwitch = "-i";
@@ -21,34 +21,33 @@ internal static class HyperTokenPalette
     private static readonly string StrategyNames = string.Join(", ", Strategies.Keys);
 
     private static readonly PaletteArgument Peer =
-        new(PeerSwitch, "peer", "The beginning of the peer's id. Needed only if several peers run in the process.", IsMandatory: false);
+        new(PeerSwitch, "peer", "A prefix of the peer's id. Needed only if several peers run in the process.", IsMandatory: false);
 
-    /// <summary>The commands.</summary>
     public static IReadOnlyList<PaletteCommand> Commands { get; } =
     [
         new("peers", "Lists the HyperToken peers of this process.", [], typed => PeerList.OfAsync(typed.Running)),
-        Query("status", "peer", "Shows who the peer is, and how it stands in the network."),
+        Query("status", "peer", "Shows the peer's identity and its state in the network."),
         new("network", "Shows the whole network: every peer, its role and its load.", [Peer], NetworkAsync),
-        Query("table", "table", "Shows its routing table, and what it knows of each contact."),
-        Query("links", "links", "Shows its links, what each has carried and dropped, and what waits for it."),
-        Query("roles", "roles", "Shows its role, and who is attached to whom."),
-        Query("stats", "stats", "Shows what it has counted, and what its process costs."),
-        Query("log", "log", "Shows how far its named subscriptions are behind, and the state of its log file."),
+        Query("table", "table", "Shows the peer's routing table, with the state of each contact."),
+        Query("links", "links", "Shows the peer's links, with their traffic, dropped frames and queues."),
+        Query("roles", "roles", "Shows the peer's role, and its supernodes or leaves."),
+        Query("stats", "stats", "Shows the peer's counters, and the resource usage of its process."),
+        Query("log", "log", "Shows the backlog of the peer's named subscriptions, and the state of its log file."),
         new(
-            "topics", "Shows who subscribes to a topic or to any, on all nodes.", [new(NameSwitch, "name", "The topic. Without it, all are shown.", IsMandatory: false), Peer],
+            "topics", "Shows the subscribers of one topic or of all topics, on all nodes.", [new(NameSwitch, "name", "The topic. Without it, all are shown.", IsMandatory: false), Peer],
             typed => AskAsync(typed, "topics", typed.TextAfter(NameSwitch))),
         .. SubscriptionCommands.All(Peer),
         new(
-            "lookup", "Looks for a peer of the network, and shows who is closest to it.", [new(IdSwitch, "id", "The id to look for, 64 hexadecimal digits."), Peer],
+            "lookup", "Looks up an id, and shows the peers closest to it.", [new(IdSwitch, "id", "The id to look for, 64 hexadecimal digits."), Peer],
             typed => AskAsync(typed, "lookup", typed.TextAfter(IdSwitch))),
         new("broadcast", "Sends a text to all peers of the network.", [new(TextSwitch, "text", "The text."), Peer], BroadcastAsync) { IsChange = true },
         new("strategy", "Switches the peer to another strategy.", [new(NameSwitch, "name", $"One of {StrategyNames}."), Peer], SwitchStrategyAsync) { IsChange = true },
-        new("leave", "Lets the peer leave its network, and stops it.", [Peer], LeaveAsync) { IsChange = true },
+        new("leave", "Makes the peer leave its network, and stops it.", [Peer], LeaveAsync) { IsChange = true },
     ];
 
     private static PaletteCommand Query(string name, string query, string does) => new(name, does, [Peer], typed => AskAsync(typed, query));
 
-    /// <summary>Asks what the admin endpoint asks for <c>hypertoken inspect</c>.</summary>
+    /// <summary>Runs the same query as the admin endpoint does for <c>hypertoken inspect</c>.</summary>
     private static Task<object> AskAsync(TypedCommand typed, string query, string argument = "") =>
         PeerQueries.Of(typed.Peer).Single(known => known.Name == query).AnswerAsync(argument, CancellationToken.None);
 

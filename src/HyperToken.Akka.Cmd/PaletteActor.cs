@@ -4,7 +4,7 @@ using Petabridge.Cmd.Host;
 
 namespace HyperToken.Commands;
 
-/// <summary>Answers one client of pbm. It translates between the types of Petabridge.Cmd and our commands, which know none of them.</summary>
+/// <summary>Serves one pbm client. It adapts the types of Petabridge.Cmd, so that the commands do not depend on them.</summary>
 internal sealed class PaletteActor : CommandHandlerActor
 {
     public PaletteActor(HyperTokenExtension overlay, bool allowsChanges)

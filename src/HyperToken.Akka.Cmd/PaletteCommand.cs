@@ -7,12 +7,12 @@ namespace HyperToken.Commands;
 
 /// <summary>A command of the palette.</summary>
 /// <param name="Name">The word after <c>hypertoken</c>.</param>
-/// <param name="Help">Describes it in pbm's help.</param>
+/// <param name="Help">The description in pbm's help.</param>
 /// <param name="Arguments">The arguments that it takes.</param>
-/// <param name="Run">Does what it says, and returns a record to show.</param>
+/// <param name="Run">Runs the command, and returns a record to display.</param>
 internal sealed record PaletteCommand(string Name, string Help, IReadOnlyList<PaletteArgument> Arguments, Func<TypedCommand, Task<object>> Run)
 {
-    /// <summary>Whether it does more than look.</summary>
+    /// <summary>Whether the command changes state.</summary>
     public bool IsChange { get; init; }
 
     /// <summary>Runs the command, and returns the text that pbm prints.</summary>

@@ -2,9 +2,11 @@ using HyperToken.Inspection;
 
 namespace HyperToken.Commands;
 
-/// <summary>The answer to <c>peers</c>.</summary>
+/// <summary>The result of <c>peers</c>.</summary>
 /// <param name="Running">How many peers the actor system runs.</param>
-/// <param name="Peers">The peers, by id. There may be thousands, and each has to be asked: only the first are listed.</param>
+/// <param name="Peers">
+/// The first peers in order of id. The list is capped, because each of possibly thousands of peers must be queried.
+/// </param>
 internal sealed record PeerList(int Running, IReadOnlyList<PeerLine> Peers)
 {
     private const int Longest = 100;
@@ -16,7 +18,7 @@ internal sealed record PeerList(int Running, IReadOnlyList<PeerLine> Peers)
     }
 }
 
-/// <summary>What <c>peers</c> shows of each peer; <c>status</c> shows all.</summary>
+/// <summary>The summary of one peer in <c>peers</c>. The command <c>status</c> shows the details.</summary>
 internal sealed record PeerLine(string Id, string Strategy, string? Role, int EstimatedPeers, int Contacts, int Connections)
 {
     public static PeerLine Of(PeerView peer) => new(peer.Id, peer.Strategy, peer.Role, peer.EstimatedPeers, peer.Contacts, peer.Connections);

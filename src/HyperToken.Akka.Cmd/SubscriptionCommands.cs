@@ -7,8 +7,8 @@ namespace HyperToken.Commands;
 internal static class SubscriptionCommands
 {
     private static readonly PaletteArgument Name = new("-n", "name", "The name of the subscription or the group, or its key.");
-    private static readonly PaletteArgument Topic = new("-t", "topic", "Only those of this topic or pattern.", IsMandatory: false);
-    private static readonly PaletteArgument Node = new("-o", "node", "Only those of this node.", IsMandatory: false);
+    private static readonly PaletteArgument Topic = new("-t", "topic", "Only subscriptions to this topic or pattern.", IsMandatory: false);
+    private static readonly PaletteArgument Node = new("-o", "node", "Only subscriptions on this node.", IsMandatory: false);
     private static readonly PaletteArgument Id = new("-i", SubscriptionVerb.Id, "The first or the last digits of the message's id.");
     private static readonly PaletteArgument IdOrAll = Id with { Help = $"{Id.Help} For all parked messages: all." };
     private static readonly PaletteArgument Since = new("-s", SubscriptionVerb.Since, $"The time: {PastTime.Allowed}.");

@@ -2,7 +2,7 @@ using HyperToken.Inspection;
 
 namespace HyperToken.Commands;
 
-/// <summary>A command as somebody has typed it, and the peers that it can be about.</summary>
+/// <summary>The arguments of one invocation of a command, and the peers that it can address.</summary>
 internal sealed class TypedCommand(IEnumerable<Tuple<string, string>> arguments, HyperTokenExtension overlay)
 {
     /// <summary>The peers that run in the actor system, by id.</summary>
@@ -14,7 +14,7 @@ internal sealed class TypedCommand(IEnumerable<Tuple<string, string>> arguments,
     {
         get
         {
-            // Tables show the beginning of an id with an ellipsis, which is copied easily.
+            // Tables abbreviate ids with an ellipsis, which users may copy along with the prefix.
             var start = TextAfter(HyperTokenPalette.PeerSwitch).TrimEnd('…');
             var running = Running;
             HyperTokenPeer[] named = [.. running.Where(peer => peer.Id.ToString().StartsWith(start, StringComparison.OrdinalIgnoreCase))];
@@ -30,6 +30,6 @@ internal sealed class TypedCommand(IEnumerable<Tuple<string, string>> arguments,
         }
     }
 
-    /// <summary>Returns what follows a switch; empty if the switch is missing.</summary>
+    /// <summary>Returns the value of a switch, or an empty string if the switch is missing.</summary>
     public string TextAfter(string name) => arguments.FirstOrDefault(argument => argument.Item1 == name)?.Item2?.Trim() ?? "";
 }

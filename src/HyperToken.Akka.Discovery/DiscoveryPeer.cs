@@ -9,7 +9,8 @@ using HyperToken.Seeds;
 namespace HyperToken.Discovery;
 
 /// <summary>
-/// The peer that looks for services. If the settings say where it listens or through whom it joins, it is started here. Otherwise it is the application's.
+/// Provides the peer for service discovery. It starts a dedicated peer if the settings configure one, and otherwise uses the application's
+/// peer.
 /// </summary>
 internal sealed class DiscoveryPeer
 {
@@ -24,13 +25,13 @@ internal sealed class DiscoveryPeer
         _own = settings.HasOwnPeer ? Task.Run(StartAsync) : null;
     }
 
-    /// <summary>Ends when the peer runs that is started here, if there is one. Fails with the reason if it cannot start.</summary>
+    /// <summary>Completes when the dedicated peer, if any, is running. Fails if that peer cannot start.</summary>
     public Task Started => _own ?? Task.CompletedTask;
 
-    /// <summary>Why the peer that is started here knows no other; null if it does.</summary>
+    /// <summary>Why the dedicated peer has not joined its network; null if it has.</summary>
     public string? Obstacle => _own is { IsCompletedSuccessfully: true } ? _own.Result.Peer.Obstacle : null;
 
-    /// <summary>Returns the peer. If it is started here, this waits until it has joined the others or has tried to once.</summary>
+    /// <summary>Returns the peer. For a dedicated peer, waits for its first attempt to join.</summary>
     /// <exception cref="InvalidOperationException">The application has started no peer, or several.</exception>
     public async Task<HyperTokenPeer> GetAsync(CancellationToken stop)
     {
@@ -88,7 +89,7 @@ internal sealed class DiscoveryPeer
         }
     }
 
-    /// <summary>Returns the address to tell others. A peer that listens at every address of the machine is reached where the actor system is.</summary>
+    /// <summary>Returns the address to advertise. A peer that listens on all interfaces uses the actor system's host name.</summary>
     private string? AddressOf(OverlayListener? listener)
     {
         if (listener is null)

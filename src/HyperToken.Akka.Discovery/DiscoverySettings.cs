@@ -9,18 +9,18 @@ using HyperToken.UserInput;
 
 namespace HyperToken.Discovery;
 
-/// <summary>Everything below <c>akka.discovery.hypertoken</c> in the configuration, read and checked.</summary>
+/// <summary>The validated settings under <c>akka.discovery.hypertoken</c>.</summary>
 internal sealed record DiscoverySettings
 {
     private const string Root = "akka.discovery.hypertoken";
 
-    /// <summary>The secret of those who share services; null if anybody in the overlay may register and look up.</summary>
+    /// <summary>The shared secret for discovery; null if anybody in the overlay may register and look up.</summary>
     public required string? Secret { get; init; }
 
     /// <summary>Where the peer listens; null if nobody can connect to it.</summary>
     public required IPEndPoint? Listen { get; init; }
 
-    /// <summary>How others reach the peer; null if that is where it listens.</summary>
+    /// <summary>The advertised address; null to advertise the listening address.</summary>
     public required string? Address { get; init; }
 
     public required IReadOnlyList<string> Seeds { get; init; }
@@ -29,13 +29,13 @@ internal sealed record DiscoverySettings
 
     public required BootstrapSettings Bootstrap { get; init; }
 
-    /// <summary>Whether to start a peer. Otherwise the application has.</summary>
+    /// <summary>Whether discovery starts a dedicated peer instead of using the application's.</summary>
     public bool HasOwnPeer => Listen is not null || Seeds.Count > 0 || ContactsPath is not null;
 
     private static Config DefaultConfig { get; } = ConfigurationFactory.FromResource<DiscoverySettings>("HyperToken.Discovery.reference.conf");
 
     /// <summary>Adds the defaults to an actor system, and reads its settings.</summary>
-    /// <exception cref="HyperTokenConfigurationException">A value is not allowed, or there is no such setting.</exception>
+    /// <exception cref="HyperTokenConfigurationException">A value is invalid, or there is no such setting.</exception>
     public static DiscoverySettings Of(ActorSystem system)
     {
         UnknownSettings.Refuse(system.Settings.Config, DefaultConfig, Root);
@@ -65,11 +65,11 @@ internal sealed record DiscoverySettings
         return secrets.Count > 0 ? secrets[0] : null;
     }
 
-    /// <summary>.NET takes an address without a port for one with port 0, which would be any port.</summary>
+    /// <summary>Rejects an address without a port, which .NET would parse as port 0 (any port).</summary>
     private static IPEndPoint? ReadEndpoint(string text) =>
         !IPAddress.TryParse(text, out _) && IPEndPoint.TryParse(Localhost.Resolve(text), out var endpoint) ? endpoint : null;
 
-    /// <summary>Reads a text that may be empty, which means null.</summary>
+    /// <summary>Reads an optional value. Returns null if the setting is empty.</summary>
     private static TValue? Read<TValue>(SettingsReader section, string name, string allowed, Func<string, TValue?> read)
         where TValue : class
     {
@@ -81,8 +81,8 @@ internal sealed record DiscoverySettings
 
 /// <summary>When the nodes of a service form a cluster.</summary>
 /// <param name="Service">The name under which they find each other.</param>
-/// <param name="RequiredNodes">The number of nodes that have to be there.</param>
-/// <param name="StableFor">For how long nobody may have come or gone.</param>
+/// <param name="RequiredNodes">The minimum number of nodes.</param>
+/// <param name="StableFor">How long the set of nodes must stay unchanged.</param>
 internal sealed record BootstrapSettings(string Service, int RequiredNodes, TimeSpan StableFor)
 {
     public static BootstrapSettings Read(SettingsReader section, string systemName) => new(

@@ -14,8 +14,8 @@ public sealed class HyperTokenDiscovery(ExtendedActorSystem system) : ServiceDis
 
     /// <summary>Finds the instances of a service.</summary>
     /// <param name="lookup">The service.</param>
-    /// <param name="resolveTimeout">The time limit. Instances that were found until then are returned.</param>
-    /// <returns>The instances, in no order; none if there are none.</returns>
+    /// <param name="resolveTimeout">The time-out. When it expires, the instances found so far are returned.</param>
+    /// <returns>The instances, in no particular order. The list may be empty.</returns>
     /// <exception cref="TimeoutException">No peer has answered in time.</exception>
     /// <exception cref="InvalidOperationException">There is no peer to ask.</exception>
     public override async Task<Resolved> Lookup(Lookup lookup, TimeSpan resolveTimeout)

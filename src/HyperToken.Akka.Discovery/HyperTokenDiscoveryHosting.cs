@@ -8,12 +8,12 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace HyperToken.Discovery;
 
-/// <summary>Adds service discovery and the start of a cluster to an actor system that Akka.Hosting starts.</summary>
+/// <summary>Adds service discovery and cluster bootstrap to an actor system that Akka.Hosting starts.</summary>
 public static class HyperTokenDiscoveryHosting
 {
     /// <summary>Makes <c>hypertoken</c> the discovery method of Akka.Discovery, unless the configuration names another, and starts its peer.</summary>
     /// <param name="akka">The actor system.</param>
-    /// <param name="options">How it finds services.</param>
+    /// <param name="options">The discovery options, or null to use the configuration.</param>
     public static AkkaConfigurationBuilder WithHyperTokenDiscovery(this AkkaConfigurationBuilder akka, DiscoveryOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(akka);
@@ -30,11 +30,11 @@ public static class HyperTokenDiscoveryHosting
     }
 
     /// <summary>
-    /// Brings the node into its cluster without seed nodes: see <see cref="ClusterBootstrap"/>. The health check <c>hypertoken-bootstrap</c>, tagged
-    /// <c>ready</c>, says what it waits for. Call <see cref="WithHyperTokenDiscovery"/> first.
+    /// Joins the node to its cluster without seed nodes: see <see cref="ClusterBootstrap"/>. The health check <c>hypertoken-bootstrap</c>, tagged
+    /// <c>ready</c>, reports what the node is waiting for. Call <see cref="WithHyperTokenDiscovery"/> first.
     /// </summary>
-    /// <param name="akka">The actor system. It has to be a node of a cluster, without seed nodes.</param>
-    /// <param name="options">How the cluster begins.</param>
+    /// <param name="akka">The actor system. It must be a cluster node, without seed nodes.</param>
+    /// <param name="options">The bootstrap options, or null to use the configuration.</param>
     public static AkkaConfigurationBuilder WithHyperTokenBootstrap(this AkkaConfigurationBuilder akka, BootstrapOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(akka);
@@ -57,7 +57,7 @@ public static class HyperTokenDiscoveryHosting
         : bootstrap?.Obstacle is { } obstacle ? HealthCheckResult.Degraded(obstacle)
         : HealthCheckResult.Healthy();
 
-    /// <summary>Sets a value that is not null. Texts in HOCON are written as in JSON.</summary>
+    /// <summary>Sets a value unless it is null. HOCON accepts JSON strings.</summary>
     private static AkkaConfigurationBuilder Set(this AkkaConfigurationBuilder akka, string name, object? value) =>
         value is null ? akka : akka.AddHocon($"akka.discovery.hypertoken.{name} = {JsonSerializer.Serialize(value)}", HoconAddMode.Prepend);
 }

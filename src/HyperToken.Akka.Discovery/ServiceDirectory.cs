@@ -13,7 +13,7 @@ namespace HyperToken.Discovery;
 /// </code></example>
 public sealed class ServiceDirectory : IExtension
 {
-    /// <summary>The number of requests at a time. A peer takes 64, and the application may make claims, too.</summary>
+    /// <summary>The maximum number of concurrent requests. A peer allows 64, and the application may make claims too.</summary>
     private const int MaxRequests = 32;
 
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(250);
@@ -31,7 +31,7 @@ public sealed class ServiceDirectory : IExtension
         _peers = HyperTokenExtension.For(system);
         _peer = new DiscoveryPeer(system, Settings);
 
-        // Instances say that they have left before anything closes, and while the peer still runs.
+        // Unregister instances before anything closes, while the peer still runs.
         _leaving = new ShutdownTask(system, CoordinatedShutdown.PhaseBeforeServiceUnbind, "hypertoken-unregister");
 
         // A host closes its web server before it shuts the actor system down.
@@ -45,7 +45,7 @@ public sealed class ServiceDirectory : IExtension
     internal DateTimeOffset Now => _peers.Clock.Calendar.GetUtcNow();
 
     /// <summary>Returns the directory of an actor system, and starts its peer on first use.</summary>
-    /// <exception cref="HyperTokenConfigurationException">A setting is not allowed.</exception>
+    /// <exception cref="HyperTokenConfigurationException">A setting is invalid.</exception>
     public static ServiceDirectory For(ActorSystem system)
     {
         ArgumentNullException.ThrowIfNull(system);
@@ -53,11 +53,11 @@ public sealed class ServiceDirectory : IExtension
     }
 
     /// <summary>
-    /// Registers an instance until the registration is disposed or the actor system shuts down. If the process crashes, others find the instance for up to
+    /// Registers an instance until the registration is disposed or the actor system shuts down. If the process crashes, lookups return the instance for up to
     /// 90 seconds more. The call returns at once: see <see cref="ServiceRegistration.Registered"/>.
     /// </summary>
-    /// <param name="service">What others have to look up: the name of the service, and the port name and protocol if it has several ports.</param>
-    /// <param name="instance">The host name or IP address, and the port. The property <c>Address</c> is ignored: others resolve the host.</param>
+    /// <param name="service">The lookup that finds the instance: the name of the service, and the port name and protocol if it has several ports.</param>
+    /// <param name="instance">The host name or IP address, and the port. The property <c>Address</c> is ignored: clients resolve the host.</param>
     /// <exception cref="ArgumentException">The host is neither a name nor an IP address, or the port is out of range.</exception>
     public ServiceRegistration Register(Lookup service, ServiceDiscovery.ResolvedTarget instance)
     {
@@ -69,12 +69,12 @@ public sealed class ServiceDirectory : IExtension
         return registration;
     }
 
-    /// <summary>Ends when the directory's own peer runs, if it has one. Fails with the reason if it cannot start.</summary>
+    /// <summary>Completes when the directory's own peer runs, if it has one. Fails with the reason if it cannot start.</summary>
     internal Task Started => _peer.Started;
 
     /// <summary>Finds the instances of a service that have not left.</summary>
     /// <param name="service">The service.</param>
-    /// <param name="limit">The time limit. Instances that were found until then are returned.</param>
+    /// <param name="limit">The time-out. When it expires, the instances found so far are returned.</param>
     /// <exception cref="TimeoutException">No peer has answered in time.</exception>
     /// <exception cref="InvalidOperationException">There is no peer to ask.</exception>
     internal async Task<IReadOnlyList<ServiceDiscovery.ResolvedTarget>> FindAsync(Lookup service, TimeSpan limit)
@@ -88,15 +88,15 @@ public sealed class ServiceDirectory : IExtension
             if (unanswered < slots.Length)
             {
                 if (unanswered > 0)
-                    _log.Info("Some instances of {Service} may be missing: {Unanswered} of {Slots} questions were not answered within {Limit}", service.ServiceName, unanswered, slots.Length, limit);
+                    _log.Info("Some instances of {Service} may be missing: {Unanswered} of {Slots} requests were not answered within {Limit}", service.ServiceName, unanswered, slots.Length, limit);
 
                 return [.. slots.SelectMany(found => found ?? []).Distinct()];
             }
 
             if (late.IsCancellationRequested)
-                throw new TimeoutException($"No peer has answered within {limit.TotalSeconds:0.#} s who offers {service.ServiceName}. {_peer.Obstacle}".TrimEnd());
+                throw new TimeoutException($"No peer has answered within {limit.TotalSeconds:0.#} s when asked who offers {service.ServiceName}. {_peer.Obstacle}".TrimEnd());
 
-            // The peer knows nobody yet, or no longer.
+            // The peer currently has no contacts, so retry.
             await Task.Delay(AskAgainAfter, late.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -105,10 +105,9 @@ public sealed class ServiceDirectory : IExtension
     internal void WarnOfClocks(string finding) =>
         _peers.Limits.WarnOf(nameof(WarnOfClocks), $"Services may not find each other: {finding}. Synchronise the clocks.");
 
-    /// <summary>Asks what is claimed for a key.</summary>
     internal Task<ClaimResult> FindAsync(byte[] key, CancellationToken stop) => AskAsync(peer => peer.FindClaimAsync(key), stop);
 
-    /// <summary>Has a request done by the peer. If the caller stops waiting, the request still counts until it ends.</summary>
+    /// <summary>Runs a request on the peer. If the caller cancels, the request counts against the limit until it completes.</summary>
     internal async Task<ClaimResult> AskAsync(Func<HyperTokenPeer, Task<ClaimResult>> request, CancellationToken stop)
     {
         var peer = await _peer.GetAsync(stop).ConfigureAwait(false);
@@ -128,7 +127,7 @@ public sealed class ServiceDirectory : IExtension
         }
     }
 
-    /// <summary>Finds the instances in each slot of a page, if the page is in use. Null stands for a question that nobody has answered in time.</summary>
+    /// <summary>Finds the instances in each slot of a page, if the page is in use. Null stands for a request that timed out.</summary>
     private async Task<ServiceDiscovery.ResolvedTarget[]?[]> FindInPageAsync(Lookup service, int page, CancellationToken stop)
     {
         if (page > 0)
@@ -142,7 +141,7 @@ public sealed class ServiceDirectory : IExtension
         return await Task.WhenAll(ServiceKeys.SlotsIn(page).Select(slot => FindInAsync(Keys.SlotOf(service, slot), stop))).ConfigureAwait(false);
     }
 
-    /// <summary>Finds the instances in a slot that have not left. Returns null if nobody answers in time.</summary>
+    /// <summary>Finds the instances in a slot that have not left. Returns null if no peer responds in time.</summary>
     private async Task<ServiceDiscovery.ResolvedTarget[]?> FindInAsync(byte[] slot, CancellationToken stop)
     {
         if (await TryFindAsync(slot, stop).ConfigureAwait(false) is not { Answers: > 0 } answer)
@@ -154,7 +153,7 @@ public sealed class ServiceDirectory : IExtension
         return [.. instances.OfType<ServiceDiscovery.ResolvedTarget>()];
     }
 
-    /// <summary>Warns of claims that should have ended long ago, or end later than any registration does.</summary>
+    /// <summary>Warns of clock skew if a claim should have expired long ago, or expires later than any registration can.</summary>
     private void CompareClocks(ClaimResult slot)
     {
         WarnIfLarge(slot.Overdue, "ahead of that of another peer");
@@ -168,11 +167,11 @@ public sealed class ServiceDirectory : IExtension
         }
     }
 
-    /// <summary>An instance that has left cannot take its claim back, so it has made another one that says so.</summary>
+    /// <summary>A claim cannot be withdrawn, so a leaving instance makes a second claim as a tombstone.</summary>
     private async Task<bool> HasLeftAsync(Claim claim, CancellationToken stop) =>
         await TryFindAsync(Keys.LeftOf(claim.Author), stop).ConfigureAwait(false) is { } left && left.Claims.Any(said => said.Author == claim.Author);
 
-    /// <summary>Asks what is claimed for a key. Returns null if nobody answers in time.</summary>
+    /// <summary>Returns the claims for a key, or null if no peer responds in time.</summary>
     private async Task<ClaimResult?> TryFindAsync(byte[] key, CancellationToken stop)
     {
         try
@@ -181,7 +180,7 @@ public sealed class ServiceDirectory : IExtension
         }
         catch (Exception failure) when (failure is OperationCanceledException or PeerUnavailableException or AskTimeoutException)
         {
-            _log.Debug("A question about a service was not answered: {Cause}", failure.Message);
+            _log.Debug("A request in a service lookup was not answered: {Cause}", failure.Message);
             return null;
         }
     }

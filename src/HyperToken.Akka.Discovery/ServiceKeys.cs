@@ -9,20 +9,20 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Discovery;
 
 /// <summary>
-/// Turns services into keys of claims, and instances into their values. Each service has a few pages of slots, and each slot is for one instance.
-/// Lookups ask for the first page, and for the others only while an instance marks them as in use.
+/// Maps services to claim keys, and instances to claim values. Each service has a few pages of slots, and each slot is for one instance.
+/// Lookups always read the first page, and later pages only while an instance marks them as in use.
 /// <list type="bullet">
-/// <item><description>Keys are hashes with the secret, so that peers which keep the claims learn neither the names of services nor the other keys.</description></item>
-/// <item><description>Values are encrypted for one slot and one author, so that nobody can copy them to pretend to be an instance.</description></item>
+/// <item><description>Keys are HMACs derived from the secret, so that peers which keep the claims learn neither the names of services nor the other keys.</description></item>
+/// <item><description>Values are encrypted for one slot and one author, so that nobody can copy them to impersonate an instance.</description></item>
 /// </list>
-/// Without a secret, everybody can compute all of it.
+/// Without a secret, any peer can compute the keys and decrypt the values.
 /// </summary>
 internal sealed class ServiceKeys
 {
     /// <summary>The number of slots in a page. Lookups ask for all of them, because instances stop in any order.</summary>
     public const int Slots = 32;
 
-    /// <summary>The number of pages. An instance that has left keeps its slot until its claim ends, so restarts need more slots than there are instances.</summary>
+    /// <summary>The number of pages. An instance that has left keeps its slot until its claim expires, so restarts need more slots than there are instances.</summary>
     public const int Pages = 4;
 
     /// <summary>The maximum length of a host name, as in DNS.</summary>
@@ -32,7 +32,7 @@ internal sealed class ServiceKeys
     private const int TagBytes = 16;
     private const int PortBytes = 4;
 
-    /// <summary>Peers that keep claims can try out secrets on their keys, so every attempt has to cost something.</summary>
+    /// <summary>Keepers could brute-force the secret against the keys that they store, so key derivation must be slow.</summary>
     private const int Iterations = 100_000;
 
     private readonly byte[] _forNames;
@@ -64,7 +64,7 @@ internal sealed class ServiceKeys
         writer.Write(SlotOf(service, page * Slots));
     });
 
-    /// <summary>Creates the key pair that signs a mark. All instances have the same, so that their marks renew each other instead of contradicting.</summary>
+    /// <summary>Creates the key pair that signs a mark. All instances derive the same pair, so that their marks renew each other instead of contradicting.</summary>
     public KeyPair CreateAuthorOf(byte[] mark)
     {
         // Without its highest bit, the number is below the order of the curve.
@@ -74,7 +74,7 @@ internal sealed class ServiceKeys
         return KeyPair.Import(key.ExportPkcs8PrivateKey());
     }
 
-    /// <summary>Returns the key under which an instance says that it has left.</summary>
+    /// <summary>Returns the key of the tombstone that an instance claims when it leaves.</summary>
     public byte[] LeftOf(PeerId author) => Hash(writer =>
     {
         writer.Write("left");
@@ -98,7 +98,7 @@ internal sealed class ServiceKeys
         return value;
     }
 
-    /// <summary>Returns the instance in a claim, or null if it was not made by somebody with the secret.</summary>
+    /// <summary>Decrypts the instance in a claim. Returns null if the claim is invalid or was made without the secret.</summary>
     public ServiceDiscovery.ResolvedTarget? Open(Claim claim)
     {
         var value = claim.Value.Span;
@@ -121,14 +121,14 @@ internal sealed class ServiceKeys
         return IsHost(host) && port is >= 0 and <= IPEndPoint.MaxPort ? Target(host, port) : null;
     }
 
-    /// <summary>Refuses an instance that others could not use.</summary>
-    /// <exception cref="ArgumentException">Its host is no name and no IP address, or its port is out of range.</exception>
+    /// <summary>Validates the host and port of an instance.</summary>
+    /// <exception cref="ArgumentException">The host is neither a name nor an IP address, or the port is out of range.</exception>
     public static void Check(ServiceDiscovery.ResolvedTarget instance)
     {
         if (!IsHost(instance.Host))
             throw new ArgumentException($"'{instance.Host}' is neither the name nor the IP address of a host.", nameof(instance));
         if (instance.Port is < 1 or > IPEndPoint.MaxPort)
-            throw new ArgumentException($"{instance.Port} is no port; allowed: 1 to {IPEndPoint.MaxPort}.", nameof(instance));
+            throw new ArgumentException($"{instance.Port} is not a valid port; allowed: 1 to {IPEndPoint.MaxPort}.", nameof(instance));
     }
 
     private static bool IsHost(string? host) => host is { Length: <= MaxHostLength } && Uri.CheckHostName(host) != UriHostNameType.Unknown;
@@ -140,7 +140,7 @@ internal sealed class ServiceKeys
 
     private byte[] Hash(Action<BinaryWriter> write)
     {
-        // BinaryWriter puts the length before each text, so different names never give the same bytes.
+        // BinaryWriter prefixes each string with its length, so different names never produce the same bytes.
         using var bytes = new MemoryStream();
         using var writer = new BinaryWriter(bytes);
         write(writer);

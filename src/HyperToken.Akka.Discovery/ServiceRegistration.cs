@@ -6,8 +6,8 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Discovery;
 
 /// <summary>
-/// One instance of a service that others can find. It claims one of the slots of the service for a short time, and renews the claim as long as it runs. Dispose
-/// it when the instance stops: others no longer find it from then on.
+/// The registration of one instance of a service. It holds a short-lived claim on one of the service's slots, and keeps renewing that
+/// claim. Dispose it when the instance stops, so that lookups stop returning the instance.
 /// </summary>
 public sealed class ServiceRegistration : IAsyncDisposable
 {
@@ -15,24 +15,23 @@ public sealed class ServiceRegistration : IAsyncDisposable
     private const string Full = "all 128 places of the service are taken by instances that run, or ran in the last 90 s";
     private const string ClockIsBehind = "this machine's clock is a minute or more behind that of other peers";
 
-    /// <summary>How many slots to ask for at a time in the search for a free one.</summary>
+    /// <summary>The number of slots queried concurrently in the search for a free slot.</summary>
     private const int SlotsAtOnce = 4;
 
-    /// <summary>For how long others find an instance that has crashed.</summary>
+    /// <summary>The lifetime of a claim, and so the longest time for which lookups return a crashed instance.</summary>
     internal static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(90);
 
     private static readonly TimeSpan RenewEvery = Lifetime / 3;
 
-    /// <summary>The first renewals come early: while a network begins, the peers that should keep the claim still look for each other.</summary>
+    /// <summary>The first renewals are early, because the claim's keepers may still be finding each other in a new network.</summary>
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
 
-    /// <summary>The longest pause after an attempt that has failed.</summary>
     private static readonly TimeSpan RetryEvery = TimeSpan.FromSeconds(8);
 
     private static readonly TimeSpan RequestLimit = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan LeaveLimit = TimeSpan.FromSeconds(3);
 
-    /// <summary>The difference between the clocks of two peers that does no harm.</summary>
+    /// <summary>The tolerated difference between the clocks of two peers.</summary>
     internal static readonly TimeSpan ClockDifference = TimeSpan.FromSeconds(10);
 
     private readonly ServiceDirectory _directory;
@@ -48,9 +47,9 @@ public sealed class ServiceRegistration : IAsyncDisposable
     private Slot? _slot;
 
     /// <summary>
-    /// Whether this instance has to take another slot at the next renewal, if one is free. One reason is that another instance has claimed the slot at the same time,
-    /// and its author comes first: lookups find both, but everybody is told of the contradiction again and again. The other is that two more have. Each peer
-    /// keeps only two claims, so lookups may miss this one.
+    /// Whether this instance must move to a free slot at the next renewal, because other instances claimed its slot concurrently. With two
+    /// claims, lookups find both, but the contradiction is broadcast repeatedly, so the author with the higher id moves. With three,
+    /// lookups may miss this instance, because each peer keeps only two claims.
     /// </summary>
     private bool _mustMove;
 
@@ -64,13 +63,16 @@ public sealed class ServiceRegistration : IAsyncDisposable
         _keeping = Task.Run(KeepAsync);
     }
 
-    /// <summary>Ends when others can find the instance for the first time, and is cancelled if the registration is disposed before.</summary>
+    /// <summary>Completes when lookups can first find the instance. Cancelled if the registration is disposed before that.</summary>
     public Task Registered => _registered.Task;
 
     /// <summary>Cancelled when the registration has ended.</summary>
     internal CancellationToken Stopped => _stopped.Token;
 
-    /// <summary>Ends the registration. If the peer cannot tell the others within 3 seconds, they find the instance for up to 90 seconds more.</summary>
+    /// <summary>
+    /// Unregisters the instance. If the peer cannot notify other peers within 3 seconds, lookups return the instance for up to 90 seconds
+    /// more.
+    /// </summary>
     public async ValueTask DisposeAsync() => await _leaving.Value.ConfigureAwait(false);
 
     private async Task KeepAsync()
@@ -91,7 +93,7 @@ public sealed class ServiceRegistration : IAsyncDisposable
         }
     }
 
-    /// <summary>Claims the slot for some more time, or another one. Returns the reason if that fails.</summary>
+    /// <summary>Renews the claim on the slot, or claims another slot. Returns the reason if that fails.</summary>
     private async Task<string?> RenewAsync()
     {
         using var late = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
@@ -100,7 +102,7 @@ public sealed class ServiceRegistration : IAsyncDisposable
         {
             while (true)
             {
-                // An instance moves to an earlier page when it can: lookups then need fewer questions, and older versions know only the first page.
+                // An instance moves to an earlier page when it can: lookups then need fewer requests, and older versions know only the first page.
                 var pages = _slot is null || _mustMove ? ServiceKeys.Pages : _slot.Page;
                 _slot = await FindFreeSlotAsync(pages, late.Token).ConfigureAwait(false) ?? _slot;
                 if (_slot is null)
@@ -112,7 +114,7 @@ public sealed class ServiceRegistration : IAsyncDisposable
                 if (result is not { Keepers: 0, Refusal: ClaimOutcome.Conflict })
                     return Judge(result) ?? await MarkAsync(_slot.Page, late.Token).ConfigureAwait(false);
 
-                // Two others were faster.
+                // Two other instances claimed the slot first.
                 _slot = null;
             }
         }
@@ -122,15 +124,15 @@ public sealed class ServiceRegistration : IAsyncDisposable
         }
         catch (Exception failure)
         {
-            // The peer has stopped, say, or could not be started. It may be another one next time.
+            // For example, the peer has stopped or could not start. The next attempt may find another peer.
             return failure.Message;
         }
     }
 
-    /// <summary>Returns the reason if others cannot find a claim, and warns if only some of them can.</summary>
+    /// <summary>Returns the reason if other peers cannot find a claim, and warns if only some of them can.</summary>
     private string? Judge(ClaimResult result)
     {
-        // The own peer has the same clock, so it keeps a claim that has ended for everybody else.
+        // The local peer shares this clock, so it keeps a claim that all other peers consider expired.
         if (result is { Refusal: ClaimOutcome.Ended, Keepers: <= 1 })
             return $"{ClockIsBehind}. Synchronise the clocks.";
         if (result.Refusal == ClaimOutcome.Ended)
@@ -139,7 +141,7 @@ public sealed class ServiceRegistration : IAsyncDisposable
         return result.Keepers > 0 ? null : result.Answers == 0 ? NoAnswer : $"no peer keeps the claim ({result.Refusal})";
     }
 
-    /// <summary>Has lookups ask for a page. Returns the reason if that fails.</summary>
+    /// <summary>Marks a page as in use, so that lookups read it. Returns the reason if that fails.</summary>
     private async Task<string?> MarkAsync(int page, CancellationToken stop)
     {
         if (page == 0)
@@ -150,7 +152,9 @@ public sealed class ServiceRegistration : IAsyncDisposable
         return Judge(await _directory.AskAsync(peer => peer.ClaimAsync(mark, ReadOnlyMemory<byte>.Empty, _directory.Now + Lifetime, author), stop).ConfigureAwait(false));
     }
 
-    /// <summary>Looks for a slot in the first pages, in each in random order, so that instances which start at the same time seldom choose the same.</summary>
+    /// <summary>
+    /// Searches the first pages for a free slot. The order within a page is random, so that instances that start together rarely collide.
+    /// </summary>
     private async Task<Slot?> FindFreeSlotAsync(int pages, CancellationToken stop)
     {
         for (var page = 0; page < pages; page++)
@@ -178,7 +182,7 @@ public sealed class ServiceRegistration : IAsyncDisposable
             using var late = new CancellationTokenSource(LeaveLimit);
             try
             {
-                // It has to outlast the claim of the slot.
+                // The tombstone must outlive the claim on the slot.
                 if (await ClaimAsync(_directory.Keys.LeftOf(_author.Id), [], Lifetime + ClockDifference, late.Token).ConfigureAwait(false) is { Keepers: 0 })
                     throw new TimeoutException(NoAnswer);
             }
@@ -194,7 +198,7 @@ public sealed class ServiceRegistration : IAsyncDisposable
     private Task<ClaimResult> ClaimAsync(byte[] key, byte[] value, TimeSpan lifetime, CancellationToken stop) =>
         _directory.AskAsync(peer => peer.ClaimAsync(key, value, _directory.Now + lifetime, _author), stop);
 
-    /// <summary>Logs when others can no longer find the instance, and when they can again, and not every attempt.</summary>
+    /// <summary>Logs only changes in the registration's state, not every attempt.</summary>
     private void Report(string? trouble)
     {
         if (trouble == _trouble)

@@ -7,7 +7,7 @@ namespace HyperToken.Caching;
 /// <summary>Connects one cache to its node.</summary>
 internal sealed class Backplane(CacheNode node, DroppableMemory memory, FusionCacheOptions options, ILogger log) : IFusionCacheBackplane
 {
-    /// <summary>The most invalidations that wait for the second level at once.</summary>
+    /// <summary>The maximum number of invalidations that wait for the second-level cache concurrently.</summary>
     private const int MaxApplying = 256;
 
     private static readonly TimeSpan ApplyLimit = TimeSpan.FromSeconds(5);
@@ -61,8 +61,8 @@ internal sealed class Backplane(CacheNode node, DroppableMemory memory, FusionCa
     }
 
     /// <summary>
-    /// Begins to apply an invalidation; call it for one after the other. FusionCache may read the second level for it, so different keys
-    /// go on side by side.
+    /// Starts applying an invalidation. Calls must not overlap. FusionCache may have to read the second-level cache, so different keys are
+    /// applied concurrently.
     /// </summary>
     public async ValueTask ReceiveAsync(BackplaneMessage message)
     {

@@ -5,12 +5,12 @@ using ZiggyCreatures.Caching.Fusion.Backplane;
 namespace HyperToken.Caching;
 
 /// <summary>
-/// The bytes of one message on the topic: a kind, and for <see cref="Invalidations"/> any number of records. A record is a channel's name
-/// in UTF-8 and a <see cref="BackplaneMessage"/> in its own byte form, each after its length in four little-endian bytes.
+/// The format of one message on the topic: a kind byte and, for <see cref="Invalidations"/>, any number of records. A record is a UTF-8
+/// channel name and a serialized <see cref="BackplaneMessage"/>, each prefixed with its length (4 bytes, little-endian).
 /// </summary>
 internal static class Batch
 {
-    /// <summary>All caches share a topic, so a node needs one subscription however many it has, and any name will do for a cache.</summary>
+    /// <summary>All caches share one topic, so a node needs only one subscription, and cache names need not be valid topic names.</summary>
     public const string Topic = "hypertoken.fusioncache";
 
     public const byte Invalidations = 1;
@@ -29,7 +29,7 @@ internal static class Batch
         return record;
     }
 
-    /// <summary>Returns the records, or null for a <see cref="Loss"/>. It throws if the bytes are no batch.</summary>
+    /// <summary>Returns the records, or null for a <see cref="Loss"/>. Throws if the batch is malformed.</summary>
     public static List<(string Channel, BackplaneMessage Message)>? Read(ReadOnlySpan<byte> batch)
     {
         if (batch is [Loss])

@@ -8,8 +8,8 @@ internal static class CacheMetrics
     private static readonly Meter Meter = new("HyperToken");
 
     public static Counter<long> Drops { get; } =
-        Meter.CreateCounter<long>("hypertoken.cache.drops", "{drop}", "Times that a cache has dropped its local entries.");
+        Meter.CreateCounter<long>("hypertoken.cache.drops", "{drop}", "Times a cache dropped its local entries because it may have missed an invalidation.");
 
     public static Counter<long> Discarded { get; } =
-        Meter.CreateCounter<long>("hypertoken.cache.discarded", "{invalidation}", "Invalidations that this node could not publish.");
+        Meter.CreateCounter<long>("hypertoken.cache.discarded", "{invalidation}", "Cache invalidations that this node could not publish.");
 }

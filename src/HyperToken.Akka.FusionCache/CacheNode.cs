@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace HyperToken.Caching;
 
-/// <summary>The subscription and the outbox that all caches of a node share. The caches work before the actor system does.</summary>
+/// <summary>The subscription and the outbox that all caches of a node share. The caches are usable before the actor system starts.</summary>
 internal sealed class CacheNode : IDisposable
 {
     private const string NotSubscribed = "this node has not subscribed to invalidations";
@@ -47,7 +47,7 @@ internal sealed class CacheNode : IDisposable
 
     public Outbox Outbox { get; }
 
-    /// <summary>Ends when the subscription has begun.</summary>
+    /// <summary>Completes when the subscription has begun.</summary>
     public Task Subscribed => _subscribed.Task;
 
     public void Add(Backplane cache) => ImmutableInterlocked.Update(ref _caches, all => all.Remove(cache).Add(cache));
@@ -86,7 +86,7 @@ internal sealed class CacheNode : IDisposable
         _isolation.Begin("this node has stopped");
     }
 
-    /// <summary>Only a subscription with a start reads the log, which repairs what it can and reports the rest as a gap.</summary>
+    /// <summary>Only a subscription with a start position reads from the log, which recovers missed messages or reports a gap.</summary>
     private async Task<IAsyncDisposable> SubscribeAsync(ITopics topics, SubscriptionStart start, CancellationToken stop)
     {
         var options = new SubscriptionOptions<object> { Start = start, OnGap = OnGap };

@@ -3,7 +3,9 @@ using Microsoft.Extensions.Primitives;
 
 namespace HyperToken.Caching;
 
-/// <summary>The first level of one cache. Its entries can be dropped at once, also from a shared memory cache.</summary>
+/// <summary>
+/// The first-level (memory) cache of one FusionCache. All its entries can be dropped in one step, even if the memory cache is shared.
+/// </summary>
 /// <remarks>
 /// FusionCache's own <c>Clear</c> cannot do that, whatever its options: it notes a time, and each later read of an older entry removes
 /// that entry from the second level and from all other nodes too.
@@ -27,12 +29,12 @@ internal sealed class DroppableMemory(IMemoryCache memory) : IMemoryCache
 
     public void Remove(object key) => memory.Remove(key);
 
-    /// <summary>The memory cache is the application's, or holds only managed objects.</summary>
+    /// <summary>Does nothing: the memory cache either belongs to the application or holds only managed objects.</summary>
     public void Dispose()
     {
     }
 
-    /// <summary>The memory cache asks this token at each read, so a drop takes no time and no entry registers a callback.</summary>
+    /// <summary>The memory cache polls this token at each read, so a drop takes no time and no entry registers a callback.</summary>
     private sealed class Generation : IChangeToken
     {
         private volatile bool _hasEnded;

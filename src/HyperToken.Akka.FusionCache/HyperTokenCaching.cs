@@ -10,8 +10,8 @@ namespace HyperToken.Caching;
 public static class HyperTokenCaching
 {
     /// <summary>
-    /// Sends the cache's invalidations to the caches of the same name on all nodes. A node that was cut off gets those that it has
-    /// missed. If it cannot be sure of that, it logs the cause and drops its local entries.
+    /// Sends the cache's invalidations to the caches of the same name on all nodes. A node that reconnects receives the invalidations that
+    /// it missed. If any may be lost, the node logs the cause and drops its local entries.
     /// </summary>
     /// <param name="builder">The cache. Its services also need <c>AddAkka</c> and <c>AddHyperToken</c>, before or after this call.</param>
     public static IFusionCacheBuilder WithHyperTokenBackplane(this IFusionCacheBuilder builder)
@@ -36,7 +36,7 @@ public static class HyperTokenCaching
         private bool HasSecondLevel =>
             builder is not { UseRegisteredDistributedCache: false, DistributedCache: null, DistributedCacheFactory: null };
 
-        /// <summary>This waits for the build, because the application may choose its memory cache after our call.</summary>
+        /// <summary>Runs when the cache is built, because the application may choose its memory cache after adding the backplane.</summary>
         public void WrapMemory(FusionCacheOptions options)
         {
             var (isWrapped, chosen) = (_options is not null, ChosenMemory());
@@ -51,10 +51,11 @@ public static class HyperTokenCaching
                 if (shared is null && builder.ThrowIfMissingMemoryCache)
                     return null!;
 
-                // Subscribing never blocks here. In the background, the cache could store entries before it hears invalidations.
+                // Waiting is free, because subscribing never blocks. Otherwise the cache could store entries before it receives
+                // invalidations.
                 _options.WaitForInitialBackplaneSubscribe = true;
 
-                // FusionCache takes any memory cache that it is given for a shared one, and would warn of colliding keys.
+                // FusionCache assumes that any supplied memory cache is shared, and would warn of colliding keys.
                 if (shared is null && !HasSecondLevel)
                     _options.MissingCacheKeyPrefixWarningLogLevel = LogLevel.None;
 

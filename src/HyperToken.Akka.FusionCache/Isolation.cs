@@ -1,6 +1,6 @@
 namespace HyperToken.Caching;
 
-/// <summary>Drops the entries at intervals for as long as this node may not hear some other node, which bounds their staleness.</summary>
+/// <summary>Drops the local entries periodically while this node may be missing invalidations, which bounds their staleness.</summary>
 internal sealed class Isolation(TimeProvider clock, Action<string> drop) : IDisposable
 {
     public static readonly TimeSpan DropEvery = TimeSpan.FromSeconds(30);
@@ -23,7 +23,7 @@ internal sealed class Isolation(TimeProvider clock, Action<string> drop) : IDisp
         }
     }
 
-    /// <summary>Returns whether the cause had begun.</summary>
+    /// <summary>Returns whether the cause was active.</summary>
     public bool End(string cause)
     {
         lock (_lock)
@@ -33,7 +33,7 @@ internal sealed class Isolation(TimeProvider clock, Action<string> drop) : IDisp
             if (_causes.Count > 0)
                 return true;
 
-            // Repair may not reach back to the beginning, and a new node sees no gap before its first message.
+            // Drop once more: repair may not cover the whole outage, and a new node cannot detect a gap before its first message.
             if (_hasDropped)
                 drop($"for a long time {cause}");
 

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace HyperToken.Caching;
 
-/// <summary>Finds the events of the cluster after which invalidations may be missing without a gap.</summary>
+/// <summary>Watches for cluster events after which invalidations may be lost without a reported gap.</summary>
 internal sealed class MemberWatcher(Isolation isolation, Action<string> drop, ILogger log) : UntypedActor
 {
     public const string NotJoined = "this node is in no cluster";
@@ -52,7 +52,7 @@ internal sealed class MemberWatcher(Isolation isolation, Action<string> drop, IL
         }
         else if ((wasUnreachable || !hasLeft) && !_cluster.IsTerminated)
         {
-            // A node that stops sees all others go, although they still run.
+            // A stopping node is excluded, because it sees all members as removed although they still run.
             drop($"{member.Address} has gone without leaving in order, so its last invalidations may be lost");
         }
     }

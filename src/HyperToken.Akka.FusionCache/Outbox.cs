@@ -5,9 +5,9 @@ using Microsoft.Extensions.Logging;
 namespace HyperToken.Caching;
 
 /// <summary>
-/// Publishes a node's invalidations in order, as many in one message as have gathered. It never makes a cache wait. FusionCache's
-/// auto-recovery would give up silently in the end. So if the outbox has to discard any, it tells all nodes to drop their entries,
-/// and retries that until it succeeds.
+/// Publishes a node's invalidations in order and in batches, without blocking the caches. If the outbox must discard invalidations, it
+/// notifies all nodes to drop their entries, and retries until that succeeds. FusionCache's auto-recovery would eventually give up
+/// silently.
 /// </summary>
 internal sealed class Outbox(TimeProvider clock, ILogger log)
 {
@@ -27,10 +27,10 @@ internal sealed class Outbox(TimeProvider clock, ILogger log)
     private bool _hasLoss;
     private bool _isClosed;
 
-    /// <summary>Ends when all that was added so far is published.</summary>
+    /// <summary>Completes when all invalidations added so far are published.</summary>
     public Task Flushed => Volatile.Read(ref _sending) ?? Task.CompletedTask;
 
-    /// <summary>Begins to publish. Until then, invalidations wait.</summary>
+    /// <summary>Starts publishing. Until then, invalidations are queued.</summary>
     public void Open(ITopics topics)
     {
         lock (_lock)
@@ -89,7 +89,7 @@ internal sealed class Outbox(TimeProvider clock, ILogger log)
         if (_sending is not null || _topics is not { } topics)
             return;
 
-        // The loop serves later callers too, so it must not see this one's span or logging scope.
+        // The loop serves later callers too, so it must not inherit this caller's span or logging scope.
         using (ExecutionContext.SuppressFlow())
             _sending = Task.Run(() => SendAsync(topics));
     }

@@ -6,7 +6,7 @@ namespace HyperToken.Caching;
 
 /// <summary>
 /// Keeps <c>RemoveByTag</c> and <c>Clear</c> in force when invalidations are late or lost. FusionCache removes nothing at these calls:
-/// it stores their time under a special key, and takes older entries for invalid when it reads them.
+/// it stores their time under a special key, and treats older entries as invalid when it reads them.
 /// </summary>
 internal sealed class TagTimes
 {
@@ -57,7 +57,9 @@ internal sealed class TagTimes
         };
     }
 
-    /// <summary>Notes the time if the message is that of a <c>Clear</c> without fail-safe, and returns whether it is a new one.</summary>
+    /// <summary>
+    /// Records the timestamp of a <c>Clear</c> without fail-safe. Returns whether the message is such a call, and the newest so far.
+    /// </summary>
     public bool NoteClear(BackplaneMessage message)
     {
         if (message.Action != BackplaneMessageAction.EntrySet || message.CacheKey != _removeAllKey)
@@ -77,11 +79,11 @@ internal sealed class TagTimes
         var (source, key, time) = (message.SourceId, message.CacheKey ?? "", message.Timestamp);
         if (message.Action == BackplaneMessageAction.EntrySet && key.StartsWith(_tagPrefix, StringComparison.Ordinal))
         {
-            // Expiring an entry renews its time. So it would outlive a Clear that was on its way, and fail-safe would serve it.
+            // Expiring an entry renews its timestamp, so the entry would survive a Clear in flight, and fail-safe would serve it.
             if (NoteClear(message))
                 _memory.Drop();
 
-            // FusionCache would go back to the earlier of two times, and so revive the entries from between them.
+            // FusionCache would overwrite a newer timestamp with an older one, which revives the entries created in between.
             var known = await TimeAsync(key, _memory.HasDropped ? FromAnyLevel : FromMemory).ConfigureAwait(false);
             message = new BackplaneMessage(Math.Max(time, known)) { SourceId = source, CacheKey = key, Action = message.Action };
         }
@@ -95,8 +97,8 @@ internal sealed class TagTimes
     }
 
     /// <summary>
-    /// Reads the times of the last <c>Clear</c> from the second level. FusionCache does that only once, so after a lost one it would
-    /// fill its memory with the cleared entries again.
+    /// Reads the timestamps of the last <c>Clear</c> from the second-level cache. FusionCache reads them only once, so after a missed
+    /// <c>Clear</c> it would load the cleared entries into memory again.
     /// </summary>
     public void ReadClears()
     {

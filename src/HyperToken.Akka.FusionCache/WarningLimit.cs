@@ -10,7 +10,7 @@ internal sealed class WarningLimit(TimeProvider clock)
     private long _minuteBegan = clock.GetTimestamp();
     private long _inMinute;
 
-    /// <param name="count">The number of events so far, with this one.</param>
+    /// <param name="count">The number of events so far, including this one.</param>
     public bool Allows(out long count)
     {
         lock (_lock)

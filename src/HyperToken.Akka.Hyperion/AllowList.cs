@@ -9,8 +9,8 @@ using Hyperion;
 namespace HyperToken.Serializers;
 
 /// <summary>
-/// The types that may travel: the named ones, their subtypes, the types of their fields, and so on. The list compares names, so a refused
-/// type is not even loaded.
+/// The types that may be serialized: the configured types and, recursively, their subtypes and field types. The list compares names, so a
+/// rejected type is never loaded.
 /// </summary>
 internal sealed class AllowList : ITypeFilter
 {
@@ -31,7 +31,7 @@ internal sealed class AllowList : ITypeFilter
     /// <summary>The standard types and the application's own.</summary>
     public IEnumerable<Type> Types => _types;
 
-    /// <summary>Whether a type can be copied field by field. Types of .NET cannot, because their fields may stand for files, threads or code.</summary>
+    /// <summary>Whether a type can be copied field by field. Built-in .NET types cannot, because their fields may stand for files, threads or code.</summary>
     public static bool IsData(Type type) =>
         type.Namespace?.Split('.')[0] is not ("System" or "Microsoft")
         && !type.IsDefined(typeof(CompilerGeneratedAttribute), inherit: false)
@@ -58,13 +58,15 @@ internal sealed class AllowList : ITypeFilter
     public static SerializationException Refusal(string type) =>
         new($"{type} is not on Hyperion's allow-list. Name types of your own with WithHyperion, or in {HyperionSettings.TypesPath}.");
 
-    /// <summary>Refuses a value of <see cref="Type"/>. Hyperion takes those from a cache of the whole process, without asking its filter.</summary>
+    /// <summary>
+    /// Rejects instances of <see cref="Type"/>, which Hyperion reads from a process-wide cache without consulting its filter.
+    /// </summary>
     public static object? CheckValue(object? value) => value is Type ? throw Refusal("System.Type") : value;
 
     /// <summary>The name of the type, or of its element or generic argument, that is not on the list. Null if all are.</summary>
     public string? RefusedPartOf(Type type) => RefusedPartOf(type.AssemblyQualifiedName!);
 
-    /// <summary>Throws instead of answering no, to say which part is refused. Hyperion abbreviates the version of .NET as <c>%core%</c>.</summary>
+    /// <summary>Throws instead of returning false, to report which part is rejected. Hyperion abbreviates the version of .NET as <c>%core%</c>.</summary>
     bool ITypeFilter.IsAllowed(string typeName) =>
         RefusedPartOf(typeName.Replace(",%core%", "", StringComparison.Ordinal)) is { } refused ? throw Refusal(refused) : true;
 
@@ -92,7 +94,7 @@ internal sealed class AllowList : ITypeFilter
             Add(part);
     }
 
-    /// <summary>Puts a type on the list if it belongs there, and returns the types that it leads to.</summary>
+    /// <summary>Adds a type to the list if it qualifies, and returns the related types to visit next.</summary>
     private IEnumerable<Type> Admit(Type type)
     {
         if (type.IsGenericParameter)
@@ -109,14 +111,14 @@ internal sealed class AllowList : ITypeFilter
                 : [];
         }
 
-        // An interface of .NET may be a generic argument. It admits no subtypes: a field of IComparable would admit nearly everything.
+        // A built-in interface may be a generic argument. It admits no subtypes: a field of IComparable would admit nearly everything.
         if (type.IsInterface || type.IsEnum)
             _names.Add(NameOf(type));
 
         return [];
     }
 
-    /// <summary>Searches the type's own assembly and those of the named types, so the result does not depend on which others are loaded.</summary>
+    /// <summary>Searches the type's own assembly and those of the named types, so the result does not depend on which other assemblies are loaded.</summary>
     private IEnumerable<Type> SubtypesOf(Type type) =>
         type.IsSealed ? [] : _assemblies.Append(type.Assembly).SelectMany(assembly => SubtypesIn(assembly)[type]);
 

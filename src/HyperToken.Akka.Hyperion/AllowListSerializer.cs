@@ -7,8 +7,8 @@ using HyperToken.Topics;
 namespace HyperToken.Serializers;
 
 /// <summary>
-/// Hyperion as a serializer of Akka.NET. It does not derive from Akka.NET's <c>HyperionSerializer</c>, which takes no factories. Its own
-/// identifier lets both run side by side.
+/// Adapts Hyperion as an Akka.NET serializer. It does not derive from Akka.NET's <c>HyperionSerializer</c>, which accepts no custom
+/// factories. A separate identifier lets both serializers run side by side.
 /// </summary>
 internal sealed class AllowListSerializer : Akka.Serialization.Serializer
 {

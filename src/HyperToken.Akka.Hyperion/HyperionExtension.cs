@@ -28,8 +28,8 @@ internal sealed class HyperionExtension : ExtensionIdProvider<HyperionExtension>
     }
 
     /// <summary>
-    /// Akka.NET takes the serializer that it has found for a base class as a binding for all subclasses, so each of those needs a binding
-    /// of its own. For the same reason, subtypes come first.
+    /// Akka.NET applies the serializer that it resolved for a base class to all subclasses, so each subclass needs its own binding. For the
+    /// same reason, subtypes come first.
     /// </summary>
     private static IEnumerable<Type> WithSubtypes(IReadOnlyList<Type> types)
     {

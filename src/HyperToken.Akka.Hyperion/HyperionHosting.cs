@@ -4,11 +4,13 @@ using Akka.Util;
 
 namespace HyperToken.Serializers;
 
-/// <summary>Sends an application's messages through Hyperion, which then creates only their types and the types that they contain.</summary>
-/// <remarks>Several calls add up. A type that is bound to another serializer keeps that one.</remarks>
+/// <summary>
+/// Serializes an application's messages with Hyperion, which then instantiates only the message types and the types that they contain.
+/// </summary>
+/// <remarks>Calls are cumulative. A type that is bound to another serializer keeps that binding.</remarks>
 public static class HyperionHosting
 {
-    /// <summary>Sends a type through Hyperion, with all types of its assembly that implement it or derive from it.</summary>
+    /// <summary>Uses Hyperion for a type, and for all types in its assembly that implement it or derive from it.</summary>
     /// <typeparam name="TMarker">A marker interface, a base class or a single type of the application.</typeparam>
     /// <exception cref="ArgumentException">The type belongs to .NET, as <see cref="object"/> does, or holds no data.</exception>
     public static AkkaConfigurationBuilder WithHyperion<TMarker>(this AkkaConfigurationBuilder builder)
@@ -17,9 +19,9 @@ public static class HyperionHosting
         return builder.Add(HyperionSettings.TypesPath, HyperionSettings.CheckMarker(typeof(TMarker)).TypeQualifiedName());
     }
 
-    /// <summary>Sends the types of an assembly through Hyperion.</summary>
+    /// <summary>Uses Hyperion for the types of an assembly.</summary>
     /// <param name="builder">The actor system's builder.</param>
-    /// <param name="messages">An assembly that holds only messages, because other nodes can have any of its types created.</param>
+    /// <param name="messages">An assembly that holds only messages, because other nodes can make this node instantiate any of its types.</param>
     public static AkkaConfigurationBuilder WithHyperion(this AkkaConfigurationBuilder builder, Assembly messages)
     {
         ArgumentNullException.ThrowIfNull(builder);

@@ -5,7 +5,7 @@ namespace HyperToken.Serializers;
 
 /// <summary>The settings under <c>hypertoken.hyperion</c>.</summary>
 /// <param name="Types">The named types, and those of the named assemblies.</param>
-/// <param name="Write">Whether this node writes them with Hyperion. It reads them in any case.</param>
+/// <param name="Write">Whether this node serializes these types with Hyperion. It can always deserialize them.</param>
 internal sealed record HyperionSettings(IReadOnlyList<Type> Types, bool Write)
 {
     public const string TypesPath = $"{Section}.types";

@@ -17,7 +17,7 @@ internal sealed class MessageStream : MemoryStream
     /// <summary>Begins to write a message.</summary>
     public MessageStream(Serializer hyperion) => (_hyperion, _maxDepth) = (hyperion, MaxDepth);
 
-    /// <summary>Begins to read a message. Its limit is higher, because a reader also counts the collections between the objects.</summary>
+    /// <summary>Begins to read a message. The depth limit is higher, because a reader also counts the collections between the objects.</summary>
     public MessageStream(Serializer hyperion, byte[] bytes)
         : base(bytes, 0, bytes.Length, writable: false, publiclyVisible: true) => (_hyperion, _maxDepth) = (hyperion, 4 * MaxDepth);
 
@@ -36,7 +36,9 @@ internal sealed class MessageStream : MemoryStream
         base.WriteByte(value);
     }
 
-    /// <summary>Writes a value after its length. The value has a session of its own, so nothing refers to it, and a reader can skip it.</summary>
+    /// <summary>
+    /// Writes a length-prefixed value. Each value has its own session, so no other value refers to it and a reader can skip it.
+    /// </summary>
     public void WriteValue(object? value)
     {
         var start = (int)Position;
@@ -54,7 +56,7 @@ internal sealed class MessageStream : MemoryStream
 
     public void SkipValue() => Take(ReadLength());
 
-    /// <summary>Writes a name in UTF-8, and a zero after it.</summary>
+    /// <summary>Writes a null-terminated UTF-8 name.</summary>
     public void WriteName(byte[] name)
     {
         Write(name, 0, name.Length);

@@ -15,11 +15,11 @@ internal sealed class NamedFieldsSerializer(Type type) : ObjectSerializer(type)
 {
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
-    /// <summary>A field that holds its <c>Unset</c> value travels as null, which leaves the reader's field at its default.</summary>
+    /// <summary>A field that holds its <c>Unset</c> value is written as null, which leaves the reader's field at its default.</summary>
     private readonly (byte[] Name, FieldInfo Field, object? Unset)[] _fields =
         [.. Named(FieldsOf(type)).Select(each => (each.Name, each.Field, ImmutableArrayWriter.DefaultOf(each.Field.FieldType)))];
 
-    /// <summary>The fields that travel, those of base classes first.</summary>
+    /// <summary>The serialized fields, those of base classes first.</summary>
     public static IEnumerable<FieldInfo> FieldsOf(Type? type) => type is null ? [] : FieldsOf(type.BaseType).Concat(
         type.GetFields(Declared).Where(field => !field.IsDefined(typeof(NonSerializedAttribute)) && !field.IsDefined(typeof(IgnoreAttribute))));
 
@@ -61,7 +61,7 @@ internal sealed class NamedFieldsSerializer(Type type) : ObjectSerializer(type)
         field.SetValue(target, value);
     }
 
-    /// <summary>A class and its base class may have fields of the same name, so repetitions get a number.</summary>
+    /// <summary>A class and its base class may have fields of the same name, so duplicates get a number.</summary>
     private static IEnumerable<(byte[] Name, FieldInfo Field)> Named(IEnumerable<FieldInfo> fields) => fields
         .GroupBy(NameOf)
         .SelectMany(same => same.Select((field, index) => (Encoding.UTF8.GetBytes(index == 0 ? same.Key : $"{same.Key}.{index}"), field)));

@@ -24,7 +24,7 @@ internal sealed partial class StableNameWriter(Type type, string name, ValueSeri
         return stable == own ? null : stable.Replace(Core, $"{Core},%core%", StringComparison.Ordinal);
     }
 
-    /// <summary>Returns the .NET name for a name that Hyperion has read. The allow-list is asked about the result.</summary>
+    /// <summary>Returns the .NET name for a name that Hyperion has read. The allow-list then checks the result.</summary>
     public static string CurrentNameOf(string name, StableNames names)
     {
         var plain = name.Replace(",%core%", "", StringComparison.Ordinal);
@@ -41,7 +41,7 @@ internal sealed partial class StableNameWriter(Type type, string name, ValueSeri
 
     public override void WriteManifest(Stream stream, SerializerSession session)
     {
-        // After the first time, Hyperion writes only a number.
+        // After a type's first occurrence, Hyperion writes only its index.
         if (session.ShouldWriteTypeManifest(type, out _))
         {
             session.TrackSerializedType(type);

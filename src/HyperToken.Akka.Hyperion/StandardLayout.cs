@@ -6,12 +6,12 @@ using System.Reflection;
 namespace HyperToken.Serializers;
 
 /// <summary>
-/// The fields under which a type of .NET travels. They have the names and types of its private fields in .NET 10, because stored messages
-/// and earlier versions have those. The values go through its public members, so the format outlasts a change inside .NET.
+/// The serialized fields of a built-in .NET type. They match the type's private fields in .NET 10, for compatibility with stored messages
+/// and earlier releases. Values are accessed through public members, so the format survives changes inside .NET.
 /// </summary>
 /// <param name="Names">The names of the fields.</param>
 /// <param name="Split">Returns the values of an object's fields.</param>
-/// <param name="Join">Makes an object of such values.</param>
+/// <param name="Join">Creates an object from the values of its fields.</param>
 internal sealed record StandardLayout(string[] Names, Func<object, object?[]> Split, Func<object?[], object> Join)
 {
     private static readonly Dictionary<Type, StandardLayout> Plain = new()
@@ -65,7 +65,7 @@ internal sealed record StandardLayout(string[] Names, Func<object, object?[]> Sp
     private static StandardLayout OfPair<TKey, TValue>() => Of<KeyValuePair<TKey, TValue>>(
         ["key", "value"], pair => [pair.Key, pair.Value], fields => new(OrDefault<TKey>(fields[0]), OrDefault<TValue>(fields[1])));
 
-    /// <summary>Earlier versions wrote the whole array, with what had been popped.</summary>
+    /// <summary>Earlier releases wrote the whole backing array, including the slots of popped items.</summary>
     private static StandardLayout OfStack<T>() => Of<Stack<T>>(
         ["_array", "_size", "_version"],
         stack => [stack.Reverse().ToArray(), stack.Count, 0],
@@ -87,7 +87,8 @@ internal sealed record StandardLayout(string[] Names, Func<object, object?[]> Sp
     }
 
     /// <summary>
-    /// A small number stands in the first field. Otherwise that has the sign, and the second the magnitude, lowest word first.
+    /// A small number is stored in the first field. Otherwise the first field holds the sign, and the second the magnitude, lowest word
+    /// first.
     /// </summary>
     private static object?[] SplitNumber(BigInteger number)
     {

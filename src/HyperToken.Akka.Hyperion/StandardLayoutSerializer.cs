@@ -4,7 +4,7 @@ using Hyperion.ValueSerializers;
 
 namespace HyperToken.Serializers;
 
-/// <summary>Writes a type of .NET in the format of <see cref="NamedFieldsSerializer"/>, with the fields of its layout.</summary>
+/// <summary>Writes a built-in .NET type in the format of <see cref="NamedFieldsSerializer"/>, with the fields of its layout.</summary>
 internal sealed class StandardLayoutSerializer(Type type, StandardLayout layout) : ObjectSerializer(type)
 {
     private readonly byte[][] _names = [.. layout.Names.Select(Encoding.UTF8.GetBytes)];

@@ -1,6 +1,9 @@
 namespace HyperToken.Serializers;
 
-/// <summary>Travels in the place of a <see cref="Uri"/>, whose fields hold internals of .NET. Messages contain the names of this type and its fields.</summary>
+/// <summary>
+/// The serialized form of a <see cref="Uri"/>, whose own fields hold .NET internals. Do not rename this type or its fields: messages
+/// contain their names.
+/// </summary>
 internal sealed class UriSurrogate(Uri uri)
 {
     private readonly string _text = uri.OriginalString;

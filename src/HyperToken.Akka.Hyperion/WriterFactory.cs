@@ -11,7 +11,7 @@ namespace HyperToken.Serializers;
 
 /// <summary>
 /// Chooses how a type is written, and leaves allowed collections to Hyperion. Hyperion's filter checks only the outermost object that is
-/// written. This factory checks all, so that the sender learns of a refusal.
+/// written. This factory checks nested objects too, so that a rejected type fails at the sender.
 /// </summary>
 internal sealed class WriterFactory(AllowList allowed, StableNames names, ActorSystem system) : ValueSerializerFactory
 {
@@ -25,7 +25,7 @@ internal sealed class WriterFactory(AllowList allowed, StableNames names, ActorS
 
     public override ValueSerializer BuildSerializer(Serializer serializer, Type type, ConcurrentDictionary<Type, ValueSerializer> typeMapping)
     {
-        // Hyperion asks no factory about values of Type, and shows its table of writers only here.
+        // Hyperion bypasses factories for instances of Type, and exposes its table of writers only here.
         typeMapping[RuntimeType] = Refusing("System.Type");
         return typeMapping.GetOrAdd(type, WriterOf, serializer);
     }

@@ -14,16 +14,16 @@ internal sealed class Backplane(ActorSystem system, ITopics topics, Type hub) : 
     /// <param name="receive">Gets one message at a time, in the order in which each node has sent them. It must not throw.</param>
     public void Start(Action<object> receive) => _inbox = system.ActorOf(Props.Create(() => new Inbox(receive)).WithDeploy(Deploy.Local));
 
-    /// <summary>The task ends when the other nodes send to this one.</summary>
+    /// <summary>The task completes when the other nodes route the target's messages to this node.</summary>
     public Task RegisterAsync(string target) => topics.RegisterAsync(_prefix + target, _inbox);
 
     public Task UnregisterAsync(string target) => topics.UnregisterAsync(_prefix + target, _inbox);
 
-    /// <summary>Sends an envelope to the other nodes that have its target. The task ends at once while this node has room.</summary>
+    /// <summary>Sends an envelope to the other nodes that have its target. The task completes immediately unless there is back-pressure.</summary>
     public Task SendAsync(Envelope envelope) =>
         topics.SendToAllAsync(_prefix + envelope.Target, envelope.ToBytes(), ToOthers with { EndsWhenAccepted = true });
 
-    /// <summary>Does the same more slowly, and returns false if no other node has the target.</summary>
+    /// <summary>Like <see cref="SendAsync"/>, but waits for the routing, and returns false if no other node has the target.</summary>
     public Task<bool> TrySendAsync(Envelope envelope) => topics.SendToAllAsync(_prefix + envelope.Target, envelope.ToBytes(), ToOthers);
 
     public void Dispose() => _inbox.Tell(PoisonPill.Instance, ActorRefs.NoSender);

@@ -8,7 +8,7 @@ internal sealed class Client(HubConnectionContext connection, ILogger log)
 {
     public const int MaxBacklogBytes = 32 << 20;
 
-    /// <summary>About the memory that a waiting write takes besides its message.</summary>
+    /// <summary>The approximate memory overhead of a pending write.</summary>
     private const int BytesPerWrite = 512;
 
     private long _backlogBytes;
@@ -16,13 +16,13 @@ internal sealed class Client(HubConnectionContext connection, ILogger log)
 
     public HubConnectionContext Connection => connection;
 
-    /// <summary>The targets that it belongs to. The lock of <see cref="ClientTable"/> guards them.</summary>
+    /// <summary>The targets that the connection belongs to. The lock of <see cref="ClientTable"/> guards them.</summary>
     public HashSet<string> Targets { get; } = [];
 
     /// <summary>Writes a message after all earlier ones. SignalR itself logs a failed write, and closes the connection.</summary>
     public Task WriteAsync(SerializedHubMessage message)
     {
-        // No token: one that is cancelled during the write would close the connection.
+        // Pass no token, because cancelling a write would close the connection.
         var write = connection.WriteAsync(message, CancellationToken.None);
         return write.IsCompletedSuccessfully ? Task.CompletedTask : WaitAsync(write, message);
     }

@@ -27,7 +27,7 @@ internal sealed class ClientTable(Backplane backplane)
             return Task.WhenAll(client.Targets.ToArray().Select(target => Remove(client, target)));
     }
 
-    /// <summary>After a join, the task ends when all nodes send the group's messages here.</summary>
+    /// <summary>After a join, the task completes when all nodes send the group's messages here.</summary>
     public Task ChangeGroupAsync(EnvelopeKind change, Client client, string group)
     {
         lock (_lock)
@@ -37,7 +37,7 @@ internal sealed class ClientTable(Backplane backplane)
         }
     }
 
-    /// <summary>Writes a message to a target's connections. The task ends when the slowest has taken it.</summary>
+    /// <summary>Writes a message to a target's connections. The task completes when the slowest connection has accepted it.</summary>
     public Task WriteAsync(string target, SerializedHubMessage message, IReadOnlyList<string> excluded)
     {
         if (!_byTarget.TryGetValue(target, out var receivers))

@@ -3,41 +3,41 @@ using Microsoft.AspNetCore.SignalR;
 
 namespace HyperToken.SignalR;
 
-/// <summary>The numbers are part of the wire.</summary>
+/// <summary>The numeric values are part of the wire format.</summary>
 internal enum EnvelopeKind : byte
 {
     /// <summary>A message for the target's connections.</summary>
     Send = 1,
 
-    /// <summary>A request: a message whose client returns a result.</summary>
+    /// <summary>A request to invoke a client method that returns a result.</summary>
     Invoke = 2,
 
     /// <summary>A request to add the target connection to a group.</summary>
     JoinGroup = 3,
 
-    /// <summary>A request to remove it from a group.</summary>
+    /// <summary>A request to remove the target connection from a group.</summary>
     LeaveGroup = 4,
 
-    /// <summary>Ends a request. It carries the client's result, if one was asked for.</summary>
+    /// <summary>The response to a request. It carries the client's result, if any.</summary>
     Answer = 5,
 
-    /// <summary>The caller no longer waits for the answer to its request.</summary>
+    /// <summary>The caller has cancelled its request.</summary>
     Cancel = 6,
 
-    /// <summary>Has no effect. Sending it tells whether any node still has the target.</summary>
+    /// <summary>Has no effect. Sending it reveals whether any node still has the target.</summary>
     Probe = 7,
 }
 
 /// <summary>
-/// One message between the nodes of a hub. Its bytes are the fields in their order, as <see cref="BinaryWriter"/> writes them, with each
-/// list and each serialized message after its 7-bit encoded length. Readers ignore further bytes, so later versions can add fields.
+/// One message between the nodes of a hub. <see cref="BinaryWriter"/> writes the fields in order; each list and each serialized message is
+/// prefixed with its 7-bit encoded length. Readers ignore trailing bytes, so later versions can add fields.
 /// </summary>
 internal sealed record Envelope(EnvelopeKind Kind, string Target)
 {
     /// <summary>Identifies a request. For <see cref="EnvelopeKind.Invoke"/> it is the invocation id that the client sees.</summary>
     public string CallId { get; init; } = "";
 
-    /// <summary>The target of the node that waits for the answer.</summary>
+    /// <summary>The target of the node that waits for the response.</summary>
     public string ReplyTo { get; init; } = "";
 
     /// <summary>The target of the group to join or leave.</summary>
@@ -49,7 +49,7 @@ internal sealed record Envelope(EnvelopeKind Kind, string Target)
     /// <summary>The hub message in each hub protocol, ready to be written to a client.</summary>
     public IReadOnlyList<SerializedMessage> Serialized { get; init; } = [];
 
-    /// <summary>Throws if the bytes are no envelope.</summary>
+    /// <summary>Throws if the envelope is malformed.</summary>
     public static Envelope Read(byte[] bytes)
     {
         using var reader = new BinaryReader(new MemoryStream(bytes), Encoding.UTF8);

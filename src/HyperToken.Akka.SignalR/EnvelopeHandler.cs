@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace HyperToken.SignalR;
 
-/// <summary>Does what other nodes ask of a hub. It never waits, because one slow client would hold up all others.</summary>
+/// <summary>Handles a hub's envelopes from other nodes. It never waits, because one slow client would delay all other clients.</summary>
 internal sealed class EnvelopeHandler(Backplane backplane, ClientTable clients, OpenCalls calls, IHubProtocol[] protocols, ILogger log)
 {
     public const string Disconnected = "Connection disconnected.";
@@ -54,7 +54,7 @@ internal sealed class EnvelopeHandler(Backplane backplane, ClientTable clients, 
 
     private async Task AnswerAsync(Envelope request)
     {
-        // The caller's next probe finds that the connection is gone.
+        // No response is needed: the caller's next probe detects that the connection is gone.
         if (clients.Find(request.Target) is not { Connection: var connection } client)
             return;
 
@@ -70,7 +70,7 @@ internal sealed class EnvelopeHandler(Backplane backplane, ClientTable clients, 
         }
         catch (Exception failure)
         {
-            // The caller would wait for as long as the connection exists.
+            // Close the connection, or the caller would wait for as long as it exists.
             log.LogWarning(failure, "Connection {ConnectionId} is closed, because a request for it has failed", connection.ConnectionId);
             connection.Abort();
         }

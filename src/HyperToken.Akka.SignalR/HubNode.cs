@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace HyperToken.SignalR;
 
-/// <summary>One hub on one node. It serves its own connections directly, and reaches the others through the backplane.</summary>
+/// <summary>One hub on one node. It serves its own connections directly, and reaches remote connections through the backplane.</summary>
 internal sealed class HubNode : IDisposable
 {
     /// <summary>How often a request checks that its connection still exists. A node that has crashed never answers.</summary>
@@ -31,7 +31,7 @@ internal sealed class HubNode : IDisposable
     public Task DisconnectAsync(HubConnectionContext connection) =>
         _clients.Find(Target.Connection(connection.ConnectionId)) is { } client ? _clients.RemoveAsync(client) : Task.CompletedTask;
 
-    /// <summary>The task ends when this node's connections have taken the message, and it is on its way to the others.</summary>
+    /// <summary>The task completes when the local connections and the backplane have accepted the message.</summary>
     public Task SendAsync(string[] targets, string method, object?[] args, IReadOnlyList<string> excluded, CancellationToken cancellation)
     {
         if (cancellation.IsCancellationRequested)
@@ -54,7 +54,7 @@ internal sealed class HubNode : IDisposable
         return Task.WhenAll(steps).WaitAsync(cancellation);
     }
 
-    /// <summary>A connection that does not exist is no error, as in SignalR without a backplane.</summary>
+    /// <summary>A connection that does not exist is not an error, as in SignalR without a backplane.</summary>
     public async Task ChangeGroupAsync(EnvelopeKind change, string connectionId, string group, CancellationToken cancellation)
     {
         var target = Target.Connection(connectionId);
@@ -68,7 +68,7 @@ internal sealed class HubNode : IDisposable
         await RequestAsync(new Envelope(change, target) { Group = group }, call, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>The exceptions and their texts are those of SignalR with its backplane for Redis.</summary>
+    /// <summary>The exceptions and their messages match those of SignalR's Redis backplane.</summary>
     public async Task<T> InvokeAsync<T>(string connectionId, string method, object?[] args, CancellationToken cancellation)
     {
         var target = Target.Connection(connectionId);

@@ -7,7 +7,7 @@ namespace HyperToken.SignalR;
 public static class HyperTokenSignalR
 {
     /// <summary>
-    /// Lets every hub reach its clients, groups and users on all nodes. A node that was cut off gets the messages that it has missed.
+    /// Lets every hub reach its clients, groups and users on all nodes. A node that reconnects receives the messages that it missed.
     /// </summary>
     /// <param name="builder">SignalR. Its services also need <c>AddAkka</c> and <c>AddHyperToken</c>, before or after this call.</param>
     public static ISignalRServerBuilder AddHyperToken(this ISignalRServerBuilder builder)

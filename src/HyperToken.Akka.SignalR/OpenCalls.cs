@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.SignalR.Protocol;
 
 namespace HyperToken.SignalR;
 
-/// <summary>The calls of this node that wait for a client's result, or for the answer of another node.</summary>
+/// <summary>The calls of this node that wait for a client's result, or for another node's response.</summary>
 internal sealed class OpenCalls
 {
     private readonly ConcurrentDictionary<string, Call> _calls = new();
@@ -18,8 +18,10 @@ internal sealed class OpenCalls
 
     public Call? Find(string id) => _calls.GetValueOrDefault(id);
 
-    /// <summary>Takes a client's result. One that comes after its call has ended is ignored.</summary>
-    /// <exception cref="InvalidOperationException">Another client was asked. The text is that of SignalR without a backplane.</exception>
+    /// <summary>Completes a call with a client's result. A late result is ignored.</summary>
+    /// <exception cref="InvalidOperationException">
+    /// The call belongs to another client. The message matches that of SignalR without a backplane.
+    /// </exception>
     public void Complete(string connectionId, CompletionMessage result)
     {
         if (Find(result.InvocationId!) is not { } call)
@@ -46,7 +48,7 @@ internal sealed class OpenCalls
 
         public void Fail(string error) => Complete(CompletionMessage.WithError(id, error));
 
-        /// <summary>Takes a result in the client's protocol. Only the caller's node knows the type to read it as.</summary>
+        /// <summary>Parses a result in the client's protocol. Only the caller's node knows the result's type.</summary>
         public void Complete(SerializedMessage result, IEnumerable<IHubProtocol> protocols)
         {
             try

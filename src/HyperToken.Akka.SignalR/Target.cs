@@ -13,7 +13,7 @@ internal static class Target
 
     public static string User(string id) => "user/" + (id ?? throw new ArgumentNullException(nameof(id)));
 
-    /// <summary>Returns a target that no other node has, for the answers to this node's requests.</summary>
+    /// <summary>Returns a target that no other node has, for the responses to this node's requests.</summary>
     public static string NewNode() => $"node/{Guid.NewGuid():N}";
 
     public static bool IsConnection(string target) => target.StartsWith(ConnectionPrefix, StringComparison.Ordinal);

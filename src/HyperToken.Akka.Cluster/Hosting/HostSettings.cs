@@ -20,7 +20,7 @@ internal sealed class HostSettings
     /// <summary>Each value by its HOCON path, with the name under which the user has given it.</summary>
     private readonly Dictionary<string, (string Source, object Value)> _settings = [];
 
-    /// <exception cref="HyperTokenConfigurationException">The section has something that is no setting.</exception>
+    /// <exception cref="HyperTokenConfigurationException">The section contains an unknown setting.</exception>
     public HostSettings(IConfiguration? configuration, HyperTokenOptions options)
     {
         var section = configuration?.GetSection("HyperToken");
@@ -44,10 +44,10 @@ internal sealed class HostSettings
 
     /// <summary>Returns the settings as HOCON.</summary>
     /// <param name="below">The service's HOCON, because the range of a setting may depend on another.</param>
-    /// <exception cref="HyperTokenConfigurationException">A value is not allowed. It is named as the user wrote it.</exception>
+    /// <exception cref="HyperTokenConfigurationException">A value is invalid. The message spells the setting as the user did.</exception>
     public Config ToHocon(Config below)
     {
-        // HOCON writes texts and lists as JSON does.
+        // HOCON accepts JSON strings and arrays.
         var config = ConfigurationFactory.ParseString(
             string.Join('\n', _settings.Select(setting => $"{setting.Key} = {JsonSerializer.Serialize(setting.Value.Value)}")));
         try
@@ -85,7 +85,7 @@ internal sealed class HostSettings
         }
     }
 
-    /// <summary>Environment variables are often in capitals, so neither case nor the marks between words count.</summary>
+    /// <summary>Ignores case and word separators, because environment variables are often in upper case.</summary>
     private static bool IsSame(string written, string name) =>
         string.Equals(PascalCase(written), PascalCase(name), StringComparison.OrdinalIgnoreCase);
 
@@ -100,7 +100,7 @@ internal sealed class HostSettings
 
     private static object? ValueOf(IConfigurationSection setting, string name, HoconValue byDefault)
     {
-        // While a secret changes, its setting lists the new and the old one.
+        // During a rotation, the setting lists both the new and the old secret.
         var mayBeList = !byDefault.IsString() || name is "network-secret" or "client-token";
         if (mayBeList && setting.GetChildren().ToArray() is [_, ..] entries)
         {
@@ -146,7 +146,7 @@ internal sealed class HostSettings
 
         string Names() => string.Join(", ", known.Keys.Select(PascalCase).Concat(others).Order(StringComparer.Ordinal));
 
-        // A setting that is written one level too high.
+        // Suggests the right path for a setting that was written one level too high.
         IEnumerable<string> Meant(string written) =>
             from inner in known
             from name in inner.Value.GetObject()?.Items.Keys.AsEnumerable() ?? []

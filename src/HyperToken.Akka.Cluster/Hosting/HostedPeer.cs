@@ -4,8 +4,8 @@ using Akka.Actor.Setup;
 namespace HyperToken.Clustering.Hosting;
 
 /// <summary>
-/// The options that a host has for its peer. They are a setup of the actor system, because an extension or a constructor may need the peer
-/// before Akka.Hosting runs its start-up steps.
+/// Holds a host's options for its peer. They are stored as a <c>Setup</c> of the actor system, because an extension or a constructor may
+/// need the peer before Akka.Hosting runs its start-up steps.
 /// </summary>
 internal static class HostedPeer
 {
@@ -26,7 +26,7 @@ internal static class HostedPeer
         public ClusterPeerOptions Options => options;
     }
 
-    /// <summary>What <c>AddHyperToken</c> has found in its options and in the host's configuration.</summary>
+    /// <summary>The values that <c>AddHyperToken</c> read from its options and the host's configuration.</summary>
     internal sealed class Configured(string? role, string? address) : Setup
     {
         public string? Role => role;

@@ -3,14 +3,14 @@ using System.IO.Pipelines;
 namespace HyperToken.Clustering.Links;
 
 /// <summary>
-/// Lies between TLS and the socket of a direct link, so that a whole batch takes one system call. TLS alone makes one for each of its
-/// records of 16 KiB, and each wakes the other side. Writes leave with the next flush.
+/// Buffers between TLS and the socket of a direct link, so that a whole batch takes one system call. Unbuffered TLS makes one call for each
+/// 16 KiB record, and each call wakes the receiver. Writes are sent at the next flush.
 /// </summary>
 internal sealed class BufferedConnection(Stream connection) : Stream
 {
     private const int BufferBytes = 128 << 10;
 
-    /// <summary>A <see cref="BufferedStream"/> would wait for more bytes while it has some.</summary>
+    /// <summary>A <see cref="BufferedStream"/> would wait for more bytes instead of returning those it has.</summary>
     private readonly Stream _input = PipeReader.Create(connection, new StreamPipeReaderOptions(bufferSize: BufferBytes)).AsStream();
 
     private readonly BufferedStream _output = new(connection, BufferBytes);
@@ -43,7 +43,7 @@ internal sealed class BufferedConnection(Stream connection) : Stream
 
     public override void SetLength(long value) => throw new NotSupportedException();
 
-    /// <summary>Drops what is not flushed. Disposing the buffer would wait for the other side to read it.</summary>
+    /// <summary>Discards unflushed data, because disposing the buffer would block until the other side reads it.</summary>
     protected override void Dispose(bool disposing)
     {
         connection.Dispose();

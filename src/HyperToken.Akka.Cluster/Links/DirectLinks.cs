@@ -11,16 +11,16 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Clustering.Links;
 
 /// <summary>
-/// Moves the links between members from Akka.Remote to TLS connections of their own (<c>hypertoken.link.cluster-port</c>). Each link begins over
-/// Akka.Remote, where both sides prove their keys. Then the side that was dialled admits that key at its port, and the other one connects there.
-/// Any thread may call it.
+/// Migrates links between members from Akka.Remote to direct TLS connections (<c>hypertoken.link.cluster-port</c>). Each link starts over
+/// Akka.Remote, where both sides prove their keys. The accepting side then admits the dialler's key on its port, and the dialler connects
+/// to that port. Thread-safe.
 /// </summary>
 internal sealed class DirectLinks(ActorSystem system)
 {
-    /// <summary>Nodes that have linked but never became members are forgotten beyond this.</summary>
+    /// <summary>At this limit, nodes that have linked but are not members are evicted.</summary>
     private const int MaxNodes = 4096;
 
-    /// <summary>The first attempts may fail only because the other node has yet to hear that this one is a member.</summary>
+    /// <summary>The first attempts may fail only because the other node does not yet know that this node is a member.</summary>
     private const int SilentAttempts = 4;
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(500);
@@ -34,7 +34,7 @@ internal sealed class DirectLinks(ActorSystem system)
     /// <summary>The port at which this node listens, or null if it could not be opened.</summary>
     public int? Port { get; private set; }
 
-    /// <summary>Opens the port until the peer stops. A node that cannot open it still moves the links that it dials.</summary>
+    /// <summary>Opens the port until the peer stops. A node that cannot open it still migrates the links that it dials.</summary>
     public async Task StartAsync(HyperTokenPeer peer, int port)
     {
         _peer = peer;
@@ -52,10 +52,10 @@ internal sealed class DirectLinks(ActorSystem system)
         }
     }
 
-    /// <summary>Admits the key that a node has proven on a link which it has dialled, and names the port.</summary>
+    /// <summary>Admits the key that a node has proven on an incoming link, and sends that node the port.</summary>
     public async Task InviteAsync(RemoteChannel remote, PeerId key)
     {
-        // The direct link has to come second here too, or the first would replace it.
+        // The Akka.Remote link must be up on this side first, or it would later replace the direct link.
         await remote.Greeted.WaitAsync(remote.Ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (remote.Ended.IsCancellationRequested)
             return;
@@ -66,7 +66,7 @@ internal sealed class DirectLinks(ActorSystem system)
         remote.AnnounceDirectPort(Port!.Value);
     }
 
-    /// <summary>Moves a link that this node has dialled. It tries again for as long as the link is open.</summary>
+    /// <summary>Migrates a link that this node has dialled. Retries with back-off while the link is open.</summary>
     public async Task MoveAsync(RemoteChannel remote, PeerId key)
     {
         try
@@ -95,7 +95,7 @@ internal sealed class DirectLinks(ActorSystem system)
 
     public void ReportWithoutPort(Address address) => Report(address, LogLevel.InfoLevel, "it has no hypertoken.link.cluster-port open.");
 
-    /// <summary>Forgets the key of a node that is no member any more, and closes its direct links after a time.</summary>
+    /// <summary>Forgets the key of a removed member, and closes its direct links after a grace period.</summary>
     public async Task CloseAsync(Address address, TimeSpan grace)
     {
         Node? node;
@@ -107,12 +107,12 @@ internal sealed class DirectLinks(ActorSystem system)
 
         await Task.Delay(grace, _peer.Stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-        // The node's next life may have linked already. Its link has to begin again, so that its key is admitted again.
+        // The node may have restarted and linked again. Abort that link too, so that it reconnects and its key is admitted again.
         node.Invited?.Link.Cut();
         node.Channels.ForEach(channel => channel.Cut());
     }
 
-    /// <summary>Returns why the attempt has failed, or null if the link moves.</summary>
+    /// <summary>Returns the reason for a failure, or null on success.</summary>
     private async Task<string?> DialAsync(RemoteChannel remote, int port, PeerId key)
     {
         var timeout = _peer.Settings.Link.HandshakeTimeout;
@@ -124,7 +124,7 @@ internal sealed class DirectLinks(ActorSystem system)
                 .OpenAsync(new BufferedConnection(connection), remote.RemoteName, isDialler: true, limit.Token).ConfigureAwait(false);
             await _peer.Authentication.RunAsync(channel, isDialler: true, key, limit.Token).ConfigureAwait(false);
             if (!TryAdd(channel, remote.Node))
-                return "it is no member any more.";
+                return "it is no longer a member.";
 
             _peer.MoveLink(channel, key);
             return null;
@@ -153,9 +153,9 @@ internal sealed class DirectLinks(ActorSystem system)
             _log.Debug("{Remote} is refused at the port for direct links: no member has announced its key {Peer}", remoteName, channel.Remote.ShortId);
     }
 
-    /// <summary>Notes a channel as that of a member, or closes it.</summary>
+    /// <summary>Registers a channel if it belongs to a member, and closes it otherwise.</summary>
     /// <param name="channel">The channel.</param>
-    /// <param name="address">The node that was dialled, or null for the one that has announced the channel's key.</param>
+    /// <param name="address">The node that was dialled, or null to find the node that has announced the channel's key.</param>
     private bool TryAdd(TlsChannel channel, Address? address)
     {
         lock (_lock)
@@ -200,12 +200,12 @@ internal sealed class DirectLinks(ActorSystem system)
 
     private sealed class Node
     {
-        /// <summary>The key that it has last proven over Akka.Remote, and on which link.</summary>
+        /// <summary>The key that the node last proved over Akka.Remote, and the link on which it did.</summary>
         public (PeerId Key, RemoteChannel Link)? Invited { get; set; }
 
         public List<TlsChannel> Channels { get; } = [];
 
-        /// <summary>Whether the log says that its link stays on Akka.Remote.</summary>
+        /// <summary>Whether it has been logged that the node's link stays on Akka.Remote.</summary>
         public bool IsReported { get; set; }
     }
 }

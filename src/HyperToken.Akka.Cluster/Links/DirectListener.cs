@@ -36,7 +36,9 @@ internal sealed class DirectListener(Socket socket, ILoggingAdapter log) : IDisp
         }
     }
 
-    /// <summary>Accepts connections until it is disposed. While too many are being greeted, further ones wait in the system's queue.</summary>
+    /// <summary>
+    /// Accepts connections until disposed. While too many handshakes are running, new connections wait in the socket's backlog.
+    /// </summary>
     public async Task RunAsync(Func<Stream, string, Task> greet)
     {
         var room = new SemaphoreSlim(MaxHandshakes);
@@ -80,8 +82,8 @@ internal sealed class DirectListener(Socket socket, ILoggingAdapter log) : IDisp
     public void Dispose() => socket.Dispose();
 
     /// <summary>
-    /// DotNetty listens at its hostname, which is every interface if it is empty. Where another transport listens is not known, so the port
-    /// opens only at the host of the node's address.
+    /// Returns the interface to listen on. DotNetty listens on its <c>hostname</c>, or on all interfaces if that is empty. The interface of
+    /// any other transport is unknown, so the port then opens only on the host in the node's address.
     /// </summary>
     /// <exception cref="SocketException">The interface cannot be found.</exception>
     public static async Task<IPAddress> InterfaceOfAsync(Config config, Address self)
@@ -102,7 +104,7 @@ internal sealed class DirectListener(Socket socket, ILoggingAdapter log) : IDisp
             : own;
     }
 
-    /// <summary>Of a name's addresses, Akka.Remote takes the first that is not link-local.</summary>
+    /// <summary>Resolves a host name as Akka.Remote does: to its first address that is not link-local.</summary>
     private static async Task<IPAddress> FindAsync(string host, AddressFamily family)
     {
         if (IPAddress.TryParse(host, out var address))

@@ -4,7 +4,7 @@ using Akka.Configuration;
 namespace HyperToken.Clustering.Links;
 
 /// <summary>
-/// Finds the settings of Akka.Remote's TCP transport. Its defaults are always there, but say nothing about another transport.
+/// Finds the settings of Akka.Remote's DotNetty transport. Their defaults are present even if the node uses another transport.
 /// </summary>
 internal static class DotNettySettings
 {
@@ -12,7 +12,7 @@ internal static class DotNettySettings
     public static Config? Of(ActorSystem system) => Of(system.Settings.Config, ((ExtendedActorSystem)system).Provider.DefaultAddress);
 
     /// <inheritdoc cref="Of(ActorSystem)"/>
-    /// <remarks>A replacement of Akka.Remote's whole stack ignores <c>enabled-transports</c>, and shows only in the address.</remarks>
+    /// <remarks>A replacement of Akka.Remote's whole stack ignores <c>enabled-transports</c>, and can be detected only by the address.</remarks>
     public static Config? Of(Config config, Address self) =>
         self.Protocol.EndsWith(".tcp", StringComparison.Ordinal)
         && config.GetStringList("akka.remote.enabled-transports", []) is [var first, ..]

@@ -5,12 +5,13 @@ using HyperToken.Seeds;
 namespace HyperToken.Clustering.Links;
 
 /// <summary>
-/// Writes and reads the addresses of peers in a cluster: that of the node, <c>akka.tcp://shop@10.0.0.5:4053</c>. If peers outside the cluster can connect,
-/// too, their address comes first, and the node's after a #: <c>ws://10.0.0.5:3000/overlay#akka.tcp://shop@10.0.0.5:4053</c>. Others ignore that part.
+/// Formats and parses the address of a peer in a cluster. Normally it is the node's address, <c>akka.tcp://shop@10.0.0.5:4053</c>. If peers
+/// outside the cluster can connect too, the public address comes first: <c>ws://10.0.0.5:3000/overlay#akka.tcp://shop@10.0.0.5:4053</c>.
+/// Those peers ignore the part after the #.
 /// </summary>
 internal static class MemberAddress
 {
-    /// <exception cref="ArgumentException">The address for others is none.</exception>
+    /// <exception cref="ArgumentException">The public address is invalid.</exception>
     public static string Join(string? forOthers, Address node) =>
         forOthers is null ? node.ToString() : $"{PeerAddress.Require(forOthers, nameof(forOthers))}#{node}";
 
@@ -18,7 +19,7 @@ internal static class MemberAddress
     public static Address? NodeIn(string address) =>
         Address.TryParse(address[(address.IndexOf('#', StringComparison.Ordinal) + 1)..], out var node) && node.Host is not null ? node : null;
 
-    /// <summary>Whether the member has left in order, so that its peer may still be sending.</summary>
+    /// <summary>Whether the member has left gracefully, so that its peer may still be sending.</summary>
     public static bool HasExited(this ClusterEvent.MemberRemoved removed) =>
         removed.PreviousStatus is MemberStatus.Leaving or MemberStatus.Exiting;
 

@@ -9,8 +9,9 @@ using HyperToken.Overlay.Broadcast;
 namespace HyperToken.Clustering.Links;
 
 /// <summary>
-/// Makes a byte stream of messages between two nodes. Akka.Remote keeps their order but may lose some; a lost one ends the stream, and the link is opened
-/// again. The other side says what it has read, so a fast writer waits for a slow reader.
+/// A byte stream between two nodes, carried by Akka.Remote messages. Akka.Remote keeps messages in order but may lose some. A lost message
+/// ends the stream, and the link is reopened. The receiver acknowledges the bytes that it has read, which applies back-pressure to the
+/// writer.
 /// </summary>
 internal sealed class RemoteChannel : IByteChannel
 {
@@ -38,12 +39,12 @@ internal sealed class RemoteChannel : IByteChannel
     private volatile bool _isCut;
 
     /// <param name="node">The other side.</param>
-    /// <param name="bytes">About how many bytes may wait in either direction, and be on their way.</param>
+    /// <param name="bytes">The approximate buffer size for each direction, and the minimum size of the send window.</param>
     public RemoteChannel(Address node, int bytes)
     {
         (Node, _bytes) = (node, bytes);
 
-        // The writing thread also does the reader's work. That is little, and waking another thread would cost more.
+        // Run the reader inline on the writing thread: its work costs less than waking another thread.
         var options = new PipeOptions(
             readerScheduler: PipeScheduler.Inline, writerScheduler: PipeScheduler.Inline,
             pauseWriterThreshold: bytes, resumeWriterThreshold: bytes / 2, useSynchronizationContext: false);
@@ -66,16 +67,16 @@ internal sealed class RemoteChannel : IByteChannel
 
     public PipeWriter Output => _out.Writer;
 
-    /// <summary>Ends when the other side has answered, or the channel is cut.</summary>
+    /// <summary>Completes when the other side has responded, or the channel is aborted.</summary>
     public Task Opened => _opened.Task;
 
-    /// <summary>Ends when this peer has a link on the channel. It may never end.</summary>
+    /// <summary>Completes when the link on this channel is up. It may never complete.</summary>
     public Task Greeted => _greeted.Task;
 
-    /// <summary>Ends with the port to which the other side lets the link move, or with null if it has none. It may never end.</summary>
+    /// <summary>Completes with the other side's port for direct links, or with null if it has none. It may never complete.</summary>
     public Task<int?> DirectPort => _directPort.Task;
 
-    /// <summary>Cancelled when the channel is cut.</summary>
+    /// <summary>Cancelled when the channel is aborted.</summary>
     public CancellationToken Ended => _ended.Token;
 
     public void OnGreeted() => _greeted.TrySetResult();
@@ -84,7 +85,7 @@ internal sealed class RemoteChannel : IByteChannel
 
     public void AnnounceDirectPort(int port) => _far.Tell(new DirectPort(port), _near);
 
-    /// <summary>Names the actor that carries the messages on this side. It stops with the channel.</summary>
+    /// <summary>Sets the local actor that carries the messages. The actor stops with the channel.</summary>
     public void Begin(IActorRef near)
     {
         _near = near;
@@ -92,10 +93,10 @@ internal sealed class RemoteChannel : IByteChannel
             near.Tell(PoisonPill.Instance, ActorRefs.NoSender);
     }
 
-    /// <summary>Names the actor on the other side, now that it has answered.</summary>
+    /// <summary>Sets the remote actor once it has responded, and starts sending.</summary>
     /// <param name="far">The actor.</param>
     /// <param name="knowsSums">Whether it understands a <see cref="Consumed"/> for several segments.</param>
-    /// <param name="limits">Those that both sides take.</param>
+    /// <param name="limits">The limits that both sides accept.</param>
     public void Open(IActorRef far, bool knowsSums, SegmentLimits limits)
     {
         (_knowsSums, _limits) = (knowsSums, limits);
@@ -104,7 +105,6 @@ internal sealed class RemoteChannel : IByteChannel
         _opened.TrySetResult();
     }
 
-    /// <summary>Accepts a segment from the other side.</summary>
     public void OnSegment(Segment segment)
     {
         if (segment.Number != _received + 1)
@@ -117,27 +117,26 @@ internal sealed class RemoteChannel : IByteChannel
         _arrived.Writer.TryWrite(segment.Bytes);
     }
 
-    /// <summary>Lets further bytes go, now that the other side has read some.</summary>
+    /// <summary>Frees the acknowledged bytes in the send window.</summary>
     public void OnConsumed(Consumed consumed) => _underWay?.Release(consumed.Bytes, consumed.Segments);
 
-    /// <summary>Gives a sign of life.</summary>
     public void Beat() => _far.Tell(new Beat(Volatile.Read(ref _sent)), _near);
 
-    /// <summary>Checks whether everything has arrived that the other side has sent.</summary>
+    /// <summary>Aborts the channel if fewer segments have arrived than the other side has sent.</summary>
     public void Check(long sent)
     {
         if (sent > _received)
             Cut();
     }
 
-    /// <summary>Ends the stream from the other side in order, unless something is missing.</summary>
+    /// <summary>Ends the incoming stream gracefully, unless a segment is missing.</summary>
     public void End(long sent)
     {
         Check(sent);
         _arrived.Writer.TryComplete();
     }
 
-    /// <summary>Ends both directions at once. The reader finds a stream without its last word.</summary>
+    /// <summary>Ends both directions immediately. The reader sees the stream end without a close frame.</summary>
     public void Cut()
     {
         if (_isCut)
@@ -196,7 +195,7 @@ internal sealed class RemoteChannel : IByteChannel
             if (!_isCut)
                 _far.Tell(Segment.Of(_sent + 1, piece), ActorRefs.NoSender);
 
-            // Only now: a sign of life must not count a segment that is sent after it.
+            // Count the segment only after sending it, so that a heartbeat never reports a segment that follows the heartbeat.
             Volatile.Write(ref _sent, _sent + 1);
             rest = rest.Slice(piece.Length);
         }

@@ -3,12 +3,12 @@ using Akka.Actor;
 namespace HyperToken.Clustering.Links;
 
 /// <summary>
-/// Handles the messages of a link over Akka.Remote, and notices when the other side is gone: both sides give signs of life. It does not watch the other
-/// actor, because a watch that fails makes Akka.Remote refuse the other node for good.
+/// Handles the messages of a link over Akka.Remote, and detects a dead remote side by heartbeats. It does not watch the remote actor,
+/// because a failed watch makes Akka.Remote quarantine the other node.
 /// </summary>
 internal sealed class RemoteChannelActor : UntypedActor, IWithTimers
 {
-    /// <summary>The other side looks as often, but not at the same time.</summary>
+    /// <summary>More than one, because both sides tick at the same interval but not in phase.</summary>
     private const int MaxSilentLooks = 2;
 
     private readonly RemoteChannel _channel;
@@ -19,8 +19,8 @@ internal sealed class RemoteChannelActor : UntypedActor, IWithTimers
     /// <param name="channel">The channel.</param>
     /// <param name="other">The listener of the node to connect to, or the other end if that node has connected.</param>
     /// <param name="asked">The other node's request if it has connected, otherwise null.</param>
-    /// <param name="linksDirectly">Whether this side would move the link to a direct port.</param>
-    /// <param name="keepAlive">How often to give a sign of life. The other side counts as gone after twice as long.</param>
+    /// <param name="linksDirectly">Whether this side can migrate the link to a direct port.</param>
+    /// <param name="keepAlive">The heartbeat interval. The other side counts as dead after two silent intervals.</param>
     public RemoteChannelActor(RemoteChannel channel, IActorRef other, Open? asked, bool linksDirectly, TimeSpan keepAlive)
     {
         _channel = channel;
@@ -37,7 +37,7 @@ internal sealed class RemoteChannelActor : UntypedActor, IWithTimers
 
     protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Look), Look.Instance, _keepAlive);
 
-    /// <summary>A channel cannot go on with another actor, because the other side knows this one.</summary>
+    /// <summary>Stops instead of restarting, because the other side's channel is bound to this instance of the actor.</summary>
     protected override void PreRestart(Exception reason, object message) => Context.Stop(Self);
 
     protected override void PostStop() => _channel.Cut();
@@ -86,7 +86,7 @@ internal sealed class RemoteChannelActor : UntypedActor, IWithTimers
 
     private SegmentLimits LimitsWith(bool otherTakesMore) => _takesMore && otherTakesMore ? SegmentLimits.Wide : SegmentLimits.Narrow;
 
-    /// <summary>Give a sign of life, and see whether the other side has.</summary>
+    /// <summary>Triggers a heartbeat and the check for the other side's heartbeats.</summary>
     private sealed class Look : IInternalMessage
     {
         public static readonly Look Instance = new();

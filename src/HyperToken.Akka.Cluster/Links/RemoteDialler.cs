@@ -10,18 +10,18 @@ namespace HyperToken.Clustering.Links;
 /// <param name="system">This node.</param>
 /// <param name="authentication">Proves the ids.</param>
 /// <param name="settings">The limits of links.</param>
-/// <param name="direct">Moves links to direct connections; null if they stay.</param>
+/// <param name="direct">Migrates links to direct connections; null if links stay on Akka.Remote.</param>
 internal sealed class RemoteDialler(ExtendedActorSystem system, PeerAuthentication authentication, LinkSettings settings, DirectLinks? direct) : IDialler
 {
-    /// <remarks>If the node is in another cluster, an address may still have a part for everybody, which is for other diallers.</remarks>
+    /// <remarks>The address of a node in another cluster may have a public part. Other diallers handle such addresses.</remarks>
     public bool Reaches(string address) => MemberAddress.NodeIn(address) is { } node && (IsMember(node) || address == node.ToString());
 
     public async Task<(IByteChannel Channel, PeerId Remote)> DialAsync(string address, PeerId? expected, CancellationToken stop)
     {
-        // Otherwise a stranger could have this node connect to any other by Akka.Remote.
+        // Otherwise an attacker could make this node connect to any address over Akka.Remote.
         var node = MemberAddress.NodeIn(address)!;
         if (!IsMember(node))
-            throw new DialException($"{node} is no member of this cluster.");
+            throw new DialException($"{node} is not a member of this cluster.");
 
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
         limit.CancelAfter(settings.HandshakeTimeout);
@@ -56,7 +56,9 @@ internal sealed class RemoteDialler(ExtendedActorSystem system, PeerAuthenticati
         }
     }
 
-    /// <summary>Outlasts a dial that is given up, as when the peer stops, so that the answer is no dead letter.</summary>
+    /// <summary>
+    /// Keeps waiting after the dial is cancelled, as when the peer stops, so that the response does not become a dead letter.
+    /// </summary>
     private async Task<IActorRef?> FindListenerAsync(Address node)
     {
         using var limit = new CancellationTokenSource(2 * settings.HandshakeTimeout);

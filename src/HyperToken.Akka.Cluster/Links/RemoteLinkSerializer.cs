@@ -6,16 +6,16 @@ using Akka.Serialization;
 
 namespace HyperToken.Clustering.Links;
 
-/// <summary>Writes the messages of links over Akka.Remote. Each begins with its number, if it has one.</summary>
+/// <summary>Serializes the messages of links over Akka.Remote. A message that carries a number starts with that number.</summary>
 internal sealed class RemoteLinkSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
-    /// <summary>Never change it: nodes of different versions run side by side during an update.</summary>
+    /// <summary>Never change it: nodes of different versions run side by side during a rolling update.</summary>
     public override int Identifier => 7411;
 
     /// <summary>The length of a <see cref="Consumed"/> for several segments.</summary>
     private const int SumBytes = sizeof(long) + sizeof(int);
 
-    /// <summary>Has an actor system use the serializer. It needs no configuration of its own.</summary>
+    /// <summary>Registers the serializer with an actor system, so that the application need not configure it.</summary>
     public static void Register(ActorSystem system) =>
         system.Settings.InjectTopLevelFallback(ConfigurationFactory.FromResource<RemoteLinkSerializer>("HyperToken.Clustering.reference.conf"));
 
@@ -29,7 +29,7 @@ internal sealed class RemoteLinkSerializer(ExtendedActorSystem system) : Seriali
         Beat => "B",
         Ended => "E",
         Cut => "C",
-        _ => throw new SerializationException($"{o.GetType()} is no message of a link."),
+        _ => throw new SerializationException($"{o.GetType()} is not a link message."),
     };
 
     public override byte[] ToBinary(object obj) => obj switch
@@ -55,7 +55,7 @@ internal sealed class RemoteLinkSerializer(ExtendedActorSystem system) : Seriali
         "B" => new Beat(Read(bytes)),
         "E" => new Ended(Read(bytes)),
         "C" => Cut.Instance,
-        _ => throw new SerializationException($"'{manifest}' is no message of a link."),
+        _ => throw new SerializationException($"'{manifest}' is not a link message."),
     };
 
     /// <summary>One byte for each flag, up to the last that is set.</summary>

@@ -6,7 +6,7 @@ namespace HyperToken.Clustering.Links;
 /// <summary>Accepts links from other nodes of the cluster for the peer of this one. Both sides prove their ids before the peer gets the link.</summary>
 internal sealed class RemoteListener : UntypedActor
 {
-    /// <summary>The name under which other nodes find it.</summary>
+    /// <summary>The name under which other nodes find this actor.</summary>
     public const string Name = "hypertoken-links";
 
     private readonly HyperTokenPeer _peer;
@@ -15,7 +15,7 @@ internal sealed class RemoteListener : UntypedActor
     public RemoteListener(HyperTokenPeer peer, DirectLinks? direct) => (_peer, _direct) = (peer, direct);
 
     /// <summary>Returns the listener of a node, or null if no peer runs there.</summary>
-    /// <remarks>Asks with a message that every node can read: one without HyperToken would warn of others.</remarks>
+    /// <remarks>Uses <c>Identify</c>, because a node without HyperToken would log a warning for any HyperToken message.</remarks>
     /// <exception cref="AskTimeoutException">The node did not answer within the limit.</exception>
     public static async Task<IActorRef?> FindAsync(ActorSystem system, Address node, TimeSpan limit, CancellationToken stop) =>
         (await system.ActorSelection($"{node}/user/{Name}").Ask<ActorIdentity>(new Identify(null), limit, stop).ConfigureAwait(false)).Subject;
@@ -49,7 +49,7 @@ internal sealed class RemoteListener : UntypedActor
                     _direct?.ReportWithoutPort(channel.Node);
                 break;
             case ClusterEvent.MemberRemoved removed:
-                // A node that exits sees all members go, and its peer has yet to say goodbye to them.
+                // An exiting node sees all members as removed, but its peer still needs the links to send its goodbye.
                 var grace = removed.HasExited() ? LeavePhase.TimeFor(_peer.Settings) : TimeSpan.Zero;
                 if (!Cluster.Get(Context.System).IsTerminated)
                     _ = _direct!.CloseAsync(removed.Member.Address, grace);

@@ -5,36 +5,37 @@ using Akka.Event;
 namespace HyperToken.Clustering.Links;
 
 /// <summary>
-/// A message between the two ends of a link over Akka.Remote. <see cref="RemoteLinkSerializer"/> writes it. Some arrive after the other end has stopped,
-/// which need not be logged.
+/// A message between the two ends of a link over Akka.Remote, serialized by <see cref="RemoteLinkSerializer"/>. Some routinely arrive after
+/// the receiver has stopped, so they are not logged as dead letters.
 /// </summary>
 internal interface IRemoteLinkMessage : IDeadLetterSuppression;
 
-/// <summary>The sender wants a link to the peer of this node.</summary>
-/// <param name="KnowsSums">Whether it understands a <see cref="Consumed"/> for several segments.</param>
-/// <param name="LinksDirectly">Whether it would move the link to a <see cref="DirectPort"/>.</param>
-/// <param name="TakesMore">Whether it takes <see cref="SegmentLimits.Wide"/>.</param>
+/// <summary>Requests a link to the receiving node's peer.</summary>
+/// <param name="KnowsSums">Whether the sender understands a <see cref="Consumed"/> for several segments.</param>
+/// <param name="LinksDirectly">Whether the sender can migrate the link to a <see cref="DirectPort"/>.</param>
+/// <param name="TakesMore">Whether the sender accepts <see cref="SegmentLimits.Wide"/>.</param>
 internal sealed record Open(bool KnowsSums, bool LinksDirectly = false, bool TakesMore = false) : IRemoteLinkMessage;
 
-/// <summary>The sender is the other end of the link from now on.</summary>
-/// <param name="KnowsSums">Whether it understands a <see cref="Consumed"/> for several segments.</param>
-/// <param name="LinksDirectly">Whether it will name a <see cref="DirectPort"/> when the link is up.</param>
-/// <param name="TakesMore">Whether it takes <see cref="SegmentLimits.Wide"/>.</param>
+/// <summary>Accepts a link. The sender of this message is the link's other end.</summary>
+/// <param name="KnowsSums">Whether the sender understands a <see cref="Consumed"/> for several segments.</param>
+/// <param name="LinksDirectly">Whether the sender will announce a <see cref="DirectPort"/> when the link is up.</param>
+/// <param name="TakesMore">Whether the sender accepts <see cref="SegmentLimits.Wide"/>.</param>
 internal sealed record Opened(bool KnowsSums, bool LinksDirectly = false, bool TakesMore = false) : IRemoteLinkMessage;
 
-/// <summary>The sender admits the key that the receiver has proven on this link at a port of its own.</summary>
+/// <summary>Announces the sender's port for direct links, which now admits the key that the receiver proved on this link.</summary>
 internal sealed record DirectPort(int Number) : IRemoteLinkMessage;
 
 /// <summary>A piece of the byte stream.</summary>
-/// <param name="Encoded">Its number (8 bytes, big-endian), then the piece. The serializer passes it on, so that nothing is copied again.</param>
+/// <param name="Encoded">
+/// The sequence number (8 bytes, big-endian), then the data. The serializer uses this array without copying it.
+/// </param>
 internal sealed record Segment(byte[] Encoded) : IRemoteLinkMessage
 {
     private const int NumberBytes = sizeof(long);
 
-    /// <summary>Its place in the stream, from 1. A number that is missing shows that Akka.Remote has lost a message.</summary>
+    /// <summary>The sequence number, starting at 1. A gap shows that Akka.Remote has lost a message.</summary>
     public long Number => BinaryPrimitives.ReadInt64BigEndian(Encoded);
 
-    /// <summary>The piece.</summary>
     public ReadOnlyMemory<byte> Bytes => Encoded.AsMemory(NumberBytes);
 
     public static Segment Of(long number, in ReadOnlySequence<byte> bytes)
@@ -46,18 +47,18 @@ internal sealed record Segment(byte[] Encoded) : IRemoteLinkMessage
     }
 }
 
-/// <summary>The receiver has read so many bytes in so many segments, so as many more may come.</summary>
+/// <summary>Acknowledges bytes and segments as read, which frees them in the other side's send window.</summary>
 internal sealed record Consumed(int Bytes, int Segments) : IRemoteLinkMessage;
 
-/// <summary>A sign of life.</summary>
+/// <summary>A heartbeat.</summary>
 /// <param name="Sent">How many segments the sender has sent, so that the loss of the last one is noticed, too.</param>
 internal sealed record Beat(long Sent) : IRemoteLinkMessage;
 
-/// <summary>The sender's stream has ended in order.</summary>
-/// <param name="Sent">How many segments it had.</param>
+/// <summary>The sender's stream has ended gracefully.</summary>
+/// <param name="Sent">The total number of segments sent.</param>
 internal sealed record Ended(long Sent) : IRemoteLinkMessage;
 
-/// <summary>The link is broken, and nothing more will come.</summary>
+/// <summary>Aborts the link. No further messages follow.</summary>
 internal sealed record Cut : IRemoteLinkMessage
 {
     public static readonly Cut Instance = new();

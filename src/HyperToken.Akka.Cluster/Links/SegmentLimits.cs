@@ -2,9 +2,9 @@ using Akka.Actor;
 
 namespace HyperToken.Clustering.Links;
 
-/// <summary>How much a link over Akka.Remote sends at once. Akka.Remote's heartbeats wait behind what is under way.</summary>
-/// <param name="SegmentBytes">The length of the longest segment.</param>
-/// <param name="UnderWayBytes">How much may be sent that the other side has not reported as read.</param>
+/// <summary>Limits the data in flight on a link over Akka.Remote, because Akka.Remote's heartbeats queue behind that data.</summary>
+/// <param name="SegmentBytes">The maximum size of a segment.</param>
+/// <param name="UnderWayBytes">The maximum number of unacknowledged bytes.</param>
 internal sealed record SegmentLimits(int SegmentBytes, int UnderWayBytes)
 {
     /// <summary>The limits of released versions.</summary>
@@ -14,13 +14,14 @@ internal sealed record SegmentLimits(int SegmentBytes, int UnderWayBytes)
     public static readonly SegmentLimits Wide = new(SegmentBytes: 80 << 10, UnderWayBytes: 2 << 20);
 
     /// <summary>
-    /// When to report what was read. Each report is a message too. With one more segment this must not exceed half of what may be under
-    /// way, or the sender would wait for ever.
+    /// The number of bytes read after which the receiver sends an acknowledgement, which costs a message. This value plus one segment must
+    /// not exceed half of the window, or the sender would deadlock.
     /// </summary>
     public int ReportAfterBytes => (UnderWayBytes / 2) - SegmentBytes;
 
     /// <summary>
-    /// Whether a node's Akka.Remote takes wide segments with their headers. By default it does; of other transports nothing is known.
+    /// Whether a wide segment and its headers fit into a frame of the node's transport. DotNetty's default is large enough; the limits of
+    /// other transports are unknown.
     /// </summary>
     public static bool MayBeWide(ActorSystem system) =>
         DotNettySettings.Of(system)?.GetByteSize("maximum-frame-size", 0) >= Wide.SegmentBytes + (8 << 10);

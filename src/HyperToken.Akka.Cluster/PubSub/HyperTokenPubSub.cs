@@ -6,8 +6,8 @@ using HyperToken.Configuration;
 namespace HyperToken.Clustering;
 
 /// <summary>
-/// Stands in for Akka.NET's <see cref="DistributedPubSub"/>. Its mediator takes the same messages and gives the same answers, and carries the
-/// objects through the topics of this node's <see cref="ClusterPeer"/>.
+/// A drop-in replacement for Akka.NET's <see cref="DistributedPubSub"/>. Its mediator accepts the same messages and sends the same replies,
+/// but delivers through the topics of this node's <see cref="ClusterPeer"/>.
 /// </summary>
 /// <example><code>
 /// var mediator = HyperTokenPubSub.Get(system).Mediator;
@@ -40,19 +40,22 @@ public sealed class HyperTokenPubSub : IExtension
     /// <summary>The actor that takes <see cref="Publish"/>, <see cref="Subscribe"/>, <see cref="Send"/> and the other messages of DistributedPubSub.</summary>
     public IActorRef Mediator => IsTerminated ? _system.DeadLetters : _mediator!;
 
-    /// <summary>Whether this node has left its cluster, or lacks the role in <c>akka.cluster.pub-sub.role</c>. Messages to its mediator are dead letters.</summary>
+    /// <summary>Whether this node has left its cluster, or lacks the role in <c>akka.cluster.pub-sub.role</c>. If so, messages to its mediator become dead letters.</summary>
     public bool IsTerminated => _mediator is null || Cluster.Get(_system).IsTerminated;
 
     /// <summary>Returns the extension of a node. It starts the node's peer if none runs, with the host's options if it has any.</summary>
-    /// <exception cref="InvalidOperationException">The actor system is no node of a cluster.</exception>
-    /// <exception cref="Configuration.HyperTokenConfigurationException">A setting is not allowed.</exception>
+    /// <exception cref="InvalidOperationException">The actor system is not a cluster node.</exception>
+    /// <exception cref="Configuration.HyperTokenConfigurationException">A setting is invalid.</exception>
     public static HyperTokenPubSub Get(ActorSystem system)
     {
         ArgumentNullException.ThrowIfNull(system);
         return system.WithExtension<HyperTokenPubSub, HyperTokenPubSubExtensionProvider>();
     }
 
-    /// <summary>Takes a name that the service has chosen, unless Akka's mediator needs it. Other libraries may start that under its default name.</summary>
+    /// <summary>
+    /// Uses the configured name unless Akka's own mediator needs it. Avoids the default name, because other libraries may start Akka's
+    /// mediator.
+    /// </summary>
     private static string NameOf(ActorSystem system, PubSubUse theirUse)
     {
         const string Setting = "akka.cluster.pub-sub.name";

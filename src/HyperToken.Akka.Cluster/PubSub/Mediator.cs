@@ -14,8 +14,8 @@ using HyperToken.Topics;
 namespace HyperToken.Clustering;
 
 /// <summary>
-/// Translates the messages of DistributedPubSub into calls of the topics. Its senders cannot be made to wait, so their messages wait in
-/// its mailbox while the topics have no room, as they do in Akka.NET's own mediator. It stops with its peer.
+/// Translates DistributedPubSub messages into calls to the topics. <c>Tell</c> has no back-pressure, so messages queue in the mailbox while
+/// the topics are at capacity, as in Akka.NET's own mediator. The actor stops with its peer.
 /// </summary>
 internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPubSubSettings settings, PubSubUse use) : UntypedActor
 {
@@ -63,7 +63,9 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
     [GeneratedRegex("^/remote/.+(/user/.+)")]
     private static partial Regex DeployedPath();
 
-    /// <summary>The mailbox waits meanwhile. A message of the application may be in it ahead of <see cref="Start"/>.</summary>
+    /// <summary>
+    /// The mailbox is suspended until the peer has started. An application's message may arrive before <see cref="Start"/>.
+    /// </summary>
     private async Task StartAsync(object first)
     {
         try
@@ -124,7 +126,7 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
         while (_open.TryPeek(out var oldest) && oldest.IsCompleted)
             _open.Dequeue();
 
-        // More would be refused as busy. Tasks end in any order, so no single one shows that the older ones have.
+        // Further sends would be rejected as busy. Tasks complete in any order, so wait for every task in the older half.
         if (_open.Count >= Math.Clamp(_topics.Peer.Settings.Publish.MaxWaiting, 1, MaxOpen))
         {
             var older = Task.WhenAll(Enumerable.Range(0, (_open.Count + 1) / 2).Select(_ => _open.Dequeue()));
@@ -135,7 +137,7 @@ internal sealed partial class Mediator(Task<ClusterPeer> starting, DistributedPu
     private Task SendAsync(MediatorCommand command) =>
         command.Original is PublishWithAck ? _patient.PublishAsync(command) : _routes.SendAsync(command);
 
-    /// <summary>The objects that were told to the mediator before go to the receivers of their time.</summary>
+    /// <summary>Finishes pending sends first, so that a change of subscribers does not affect earlier messages.</summary>
     private async Task TranslateAfterOpenAsync(object message, IActorRef sender)
     {
         await Task.WhenAll(_open);

@@ -9,20 +9,20 @@ using HyperToken.Topics;
 namespace HyperToken.Clustering;
 
 /// <summary>
-/// Gets the mediator's objects to their receivers. As with Akka.NET's mediator, those on this node depend on no serializer and on no other
-/// node. Any thread may call it.
+/// Routes the mediator's messages to their receivers. As with Akka.NET's mediator, local delivery depends on neither a serializer nor
+/// another node. Thread-safe.
 /// </summary>
 internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubSettings settings, IActorRef mediator)
 {
-    /// <summary>The most objects that wait for the node to find the others. Further ones wait in the mediator's mailbox.</summary>
+    /// <summary>The maximum number of messages queued while the node joins. Further messages stay in the mediator's mailbox.</summary>
     private const int MaxEarly = 16_384;
 
     private readonly ActorSystem _system = topics.Peer.Extension.System;
 
-    /// <summary>Whether the node has yet to hear who listens elsewhere. Meanwhile each call must end before the next begins.</summary>
+    /// <summary>Whether the node does not know the remote subscribers yet. Until it does, calls must not overlap.</summary>
     public bool IsEarly => topics.Handle.Queue.IsPaused;
 
-    /// <summary>Whether the node is in no cluster, and so knows all its listeners.</summary>
+    /// <summary>Whether the node is in no cluster, and so knows all subscribers.</summary>
     public bool IsOutsideCluster => Cluster.Get(_system).State.Members.IsEmpty;
 
     /// <summary>Sends an object, and reports a dead letter if nobody gets it.</summary>
@@ -39,7 +39,7 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
             _system.DeadLetters.Tell(new DeadLetter(command.Original, command.Sender, mediator), command.Sender);
     }
 
-    /// <summary>This node's receivers get the object now, and those of other nodes when they are known.</summary>
+    /// <summary>Delivers to local receivers now, and to remote receivers once they are known.</summary>
     private async Task<SendOutcome> SendEarlyAsync(MediatorCommand command)
     {
         var part = new RoutePart(IsThisNode: true);
@@ -47,7 +47,7 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
         topics.Actor.Tell(publication, ActorRefs.NoSender);
         var here = await OutcomeOfAsync(command, publication.Task.WaitAsync(topics.Peer.Stopped)).ConfigureAwait(false);
 
-        // Its publisher tries again.
+        // A PublishWithAck is retried by its publisher, so do not queue it here.
         if (here != SendOutcome.Sent && command.Original is PublishWithAck)
             return here;
 
@@ -100,7 +100,7 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
         }
     }
 
-    /// <summary>Handlers read the topic and the id from the payload, so it needs no content.</summary>
+    /// <summary>The payload has no content, because local handlers read only the topic and the id from it.</summary>
     private RoutedPublication ForThisNode(MediatorCommand command, RoutePart part)
     {
         var payload = topics.Handle.Writer.Write(command.Name, Array.Empty<byte>(), sender: null, isSelective: true);
@@ -112,7 +112,7 @@ internal sealed class MediatorRoutes(HyperTokenTopics topics, DistributedPubSubS
 
 /// <summary>A message for the mediator that carries an object.</summary>
 /// <param name="Original">The message.</param>
-/// <param name="Route">Who gets the object.</param>
+/// <param name="Route">Selects the receivers.</param>
 /// <param name="Name">The topic or the path.</param>
 /// <param name="Sender">The sender of the message.</param>
 internal sealed record MediatorCommand(IWrappedMessage Original, TopicRoute Route, string Name, IActorRef Sender);

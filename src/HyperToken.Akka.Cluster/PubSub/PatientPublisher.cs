@@ -3,8 +3,10 @@ using Akka.Cluster.Tools.PublishSubscribe;
 
 namespace HyperToken.Clustering;
 
-/// <summary>Carries out <see cref="PublishWithAck"/>: it holds an object until its topic has a subscriber, and tells the sender the outcome.</summary>
-/// <param name="maxWaiting">The most objects that may wait for one topic.</param>
+/// <summary>
+/// Implements <see cref="PublishWithAck"/>: buffers a message until its topic has a subscriber, and replies with the outcome.
+/// </summary>
+/// <param name="maxWaiting">The maximum number of buffered messages for one topic.</param>
 /// <param name="routes">Sends the objects.</param>
 internal sealed class PatientPublisher(int maxWaiting, MediatorRoutes routes)
 {
@@ -13,7 +15,7 @@ internal sealed class PatientPublisher(int maxWaiting, MediatorRoutes routes)
     private readonly Lock _lock = new();
     private readonly Dictionary<(string Topic, bool IsForGroups), List<Waiting>> _waiting = [];
 
-    /// <summary>The task ends when the object is on its way, or has begun to wait.</summary>
+    /// <summary>The task completes when the message has been sent or buffered.</summary>
     public async Task PublishAsync(MediatorCommand command)
     {
         var waiting = new Waiting(command, Environment.TickCount64);

@@ -3,15 +3,15 @@ using Akka.Cluster;
 
 namespace HyperToken.Discovery.Bootstrap;
 
-/// <summary>Answers other nodes that look for a cluster, and this one, which asks itself like any other.</summary>
+/// <summary>Responds to the bootstrap requests of all nodes, including this node's own.</summary>
 internal sealed class BootstrapActor : UntypedActor
 {
     /// <summary>The name under which other nodes find it.</summary>
     public const string Name = "hypertoken-bootstrap";
 
     /// <summary>
-    /// For how long a vote counts. A node that gets all votes forms the cluster at once, so by the end of this time either the cluster is there or its founder has
-    /// given up or died.
+    /// How long a vote is binding. A node with all votes forms the cluster immediately, so after this time either the cluster exists or its
+    /// founder has given up or died.
     /// </summary>
     public static readonly TimeSpan VoteFor = TimeSpan.FromSeconds(10);
 
@@ -31,7 +31,7 @@ internal sealed class BootstrapActor : UntypedActor
                 Sender.Tell(new NodeKnows(members, []));
                 break;
             case AskNode when IsLeaving:
-                // It can neither form a cluster nor lead to one.
+                // A leaving node does not respond: it can neither form a cluster nor be joined.
                 break;
             case AskNode ask:
                 if (_askers.Count < NodeKnows.MaxAddresses)
@@ -59,7 +59,9 @@ internal sealed class BootstrapActor : UntypedActor
 
     private static bool CanBeJoined(Member member) => member.Status is MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up;
 
-    /// <summary>A node votes for the first one that it sees, for one at a time, and for none if it sees a cluster.</summary>
+    /// <summary>
+    /// A node votes only for the lowest address that it knows, for one founder at a time, and never if it knows of a cluster.
+    /// </summary>
     private bool Grants(Address founder)
     {
         if (!_cluster.State.Members.IsEmpty || _seen.Members.Count > 0 || _seen.Candidates.Any(other => Member.AddressOrdering.Compare(other, founder) < 0))

@@ -6,32 +6,34 @@ using Akka.Serialization;
 
 namespace HyperToken.Discovery.Bootstrap;
 
-/// <summary>A message between nodes that start a cluster. Some arrive after the asker has given up, which need not be logged.</summary>
+/// <summary>
+/// A message between nodes that form a cluster. Responses routinely arrive after a time-out, so they are not logged as dead letters.
+/// </summary>
 internal interface IBootstrapMessage : IDeadLetterSuppression;
 
-/// <summary>Asks a node whom it knows.</summary>
-/// <param name="From">The node that asks, so that the other one gets to know it, too.</param>
+/// <summary>Requests the nodes that the receiver knows.</summary>
+/// <param name="From">The requesting node, which the receiver adds to its candidates.</param>
 internal sealed record AskNode(Address From) : IBootstrapMessage;
 
 /// <summary>The nodes that a node knows.</summary>
-/// <param name="Members">Members of a cluster through which others can join; none if it knows of no cluster.</param>
-/// <param name="Candidates">If it knows of no cluster: the nodes that have answered or asked it lately, itself included.</param>
+/// <param name="Members">The members through which a cluster can be joined; empty if the node knows of no cluster.</param>
+/// <param name="Candidates">If the node knows of no cluster: the nodes that it recently exchanged requests with, including itself.</param>
 internal sealed record NodeKnows(IReadOnlyList<Address> Members, IReadOnlyList<Address> Candidates) : IBootstrapMessage
 {
-    /// <summary>The maximum number of each. Some are enough, because every node is asked.</summary>
+    /// <summary>The maximum length of each list. Partial lists are enough, because every node is queried.</summary>
     public const int MaxAddresses = ServiceKeys.Slots;
 }
 
-/// <summary>Asks a node to let another one form the cluster.</summary>
+/// <summary>Requests the receiver's vote for a founder of the cluster.</summary>
 internal sealed record AskVote(Address Founder) : IBootstrapMessage;
 
-/// <summary>Whether a node lets another one form the cluster. If so, it lets nobody else do so for some time.</summary>
+/// <summary>The response to a vote request. A node that grants its vote denies it to other founders until the vote expires.</summary>
 internal sealed record Vote(bool IsGranted) : IBootstrapMessage;
 
-/// <summary>Writes the messages as text: addresses on a line each.</summary>
+/// <summary>Serializes bootstrap messages as text, with one address per line.</summary>
 internal sealed class BootstrapSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
-    /// <summary>Never change it: nodes of different versions run side by side during an update.</summary>
+    /// <summary>Never change it: nodes of different versions run side by side during a rolling update.</summary>
     public override int Identifier => 7412;
 
     public override string Manifest(object o) => o switch
@@ -40,7 +42,7 @@ internal sealed class BootstrapSerializer(ExtendedActorSystem system) : Serializ
         NodeKnows => "K",
         AskVote => "F",
         Vote => "V",
-        _ => throw new SerializationException($"{o.GetType()} is no message of a cluster's start."),
+        _ => throw new SerializationException($"{o.GetType()} is not a bootstrap message."),
     };
 
     public override byte[] ToBinary(object obj) => Encoding.UTF8.GetBytes(obj switch
@@ -61,7 +63,7 @@ internal sealed class BootstrapSerializer(ExtendedActorSystem system) : Serializ
             "K" when text.Split("\n\n") is [var members, var candidates] => new NodeKnows(Read(members), Read(candidates)),
             "F" when Read(text) is [var founder] => new AskVote(founder),
             "V" => new Vote(text == "yes"),
-            _ => throw new SerializationException($"'{manifest}' is no valid message of a cluster's start."),
+            _ => throw new SerializationException($"'{manifest}' is not a valid bootstrap message."),
         };
     }
 
@@ -69,5 +71,5 @@ internal sealed class BootstrapSerializer(ExtendedActorSystem system) : Serializ
 
     private static Address[] Read(string lines) =>
         [.. lines.Split('\n', NodeKnows.MaxAddresses + 1, StringSplitOptions.RemoveEmptyEntries).Take(NodeKnows.MaxAddresses)
-            .Select(line => Address.TryParse(line, out var address) ? address : throw new SerializationException($"'{line}' is no address of a node."))];
+            .Select(line => Address.TryParse(line, out var address) ? address : throw new SerializationException($"'{line}' is not a node address."))];
 }

@@ -7,19 +7,19 @@ using HyperToken.Discovery.Bootstrap;
 namespace HyperToken.Discovery;
 
 /// <summary>
-/// Brings a node into its cluster without seed nodes. The node registers under the name of the cluster, looks for others under that name, and asks them over
-/// Akka.Remote:
+/// Joins a node to its cluster without seed nodes. The node registers under the cluster's name, looks up the other nodes under that name,
+/// and queries them over Akka.Remote:
 /// <list type="number">
 /// <item><description>If one of them knows of a cluster, the node joins it.</description></item>
-/// <item><description>Otherwise they wait until enough nodes are there and none has come or gone for some time. Then the one with the lowest address asks all
-/// others for their votes, and forms the cluster if it gets every vote. Nobody votes for two nodes at the same time.</description></item>
+/// <item><description>Otherwise the nodes wait until there are enough of them and the set is stable. Then the node with the lowest address
+/// requests votes, and forms the cluster if it gets every vote. No node votes for two founders at the same time.</description></item>
 /// </list>
 /// </summary>
 public sealed class ClusterBootstrap
 {
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
 
-    /// <summary>The same, when nothing has changed for some time: a node may wait for others for days.</summary>
+    /// <summary>The interval after nothing has changed for a while, because a node may wait for days.</summary>
     private static readonly TimeSpan LookLaterEvery = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan LookLaterAfter = TimeSpan.FromSeconds(30);
@@ -53,23 +53,24 @@ public sealed class ClusterBootstrap
     }
 
     /// <summary>
-    /// The reason why the node still waits; null once it is in a cluster. If two clusters have begun because the network was cut in two, it names a node of the other one.
+    /// Why the node is still waiting; null once it is in a cluster. If a network partition has produced two clusters, the text names a node
+    /// of the other cluster.
     /// </summary>
     public string? Obstacle { get; private set; } = "It has just started.";
 
-    /// <summary>A node that is busy or just starting answers late, so it holds up the others for longer than one that is not there.</summary>
+    /// <summary>A busy or starting node responds late, so wait longer for a registered node than for new nodes to appear.</summary>
     private TimeSpan SilentFor => 4 * _settings.StableFor;
 
-    /// <summary>Starts to look for the cluster of a node. <c>Cluster.Get(system).RegisterOnMemberUp</c> tells when the node is in it.</summary>
+    /// <summary>Starts to look for the cluster of a node. <c>Cluster.Get(system).RegisterOnMemberUp</c> reports when the node has joined.</summary>
     /// <param name="system">The node. <c>akka.discovery.hypertoken</c> has the settings.</param>
     /// <exception cref="InvalidOperationException">
-    /// The actor system is no node of a cluster, has seed nodes or looks for its cluster already, or there is no secret that keeps strangers out.
+    /// The actor system is not a cluster node, has seed nodes, is already bootstrapping, or has no secret configured.
     /// </exception>
     public static ClusterBootstrap Start(ActorSystem system)
     {
         ArgumentNullException.ThrowIfNull(system);
         if (((ExtendedActorSystem)system).Provider is not ClusterActorRefProvider)
-            throw new InvalidOperationException($"{system.Name} is no node of a cluster: set akka.actor.provider = cluster.");
+            throw new InvalidOperationException($"{system.Name} is not a cluster node: set akka.actor.provider = cluster.");
         if (!Cluster.Get(system).Settings.SeedNodes.IsEmpty)
             throw new InvalidOperationException($"{system.Name} has seed nodes (akka.cluster.seed-nodes), so it needs no bootstrap. Remove one of the two.");
         if (ServiceDirectory.For(system).Settings.Secret is null)
@@ -83,7 +84,7 @@ public sealed class ClusterBootstrap
         }
         catch (InvalidActorNameException taken)
         {
-            throw new InvalidOperationException($"{system.Name} looks for its cluster already.", taken);
+            throw new InvalidOperationException($"{system.Name} is already looking for its cluster.", taken);
         }
     }
 
@@ -107,7 +108,7 @@ public sealed class ClusterBootstrap
             }
             catch (Exception failure)
             {
-                // Nobody knows who is there, so nobody may form a cluster now.
+                // The set of nodes is unknown, so restart the wait for a stable set.
                 _stableSince = _time.GetTimestamp();
                 Wait($"It cannot look for other nodes: {failure.Message}");
             }
@@ -117,7 +118,7 @@ public sealed class ClusterBootstrap
         }
     }
 
-    /// <summary>Looks for a cluster once, joins it or forms it.</summary>
+    /// <summary>Runs one round: queries all nodes, then joins a cluster, forms one, or keeps waiting.</summary>
     private async Task LookAsync()
     {
         var (answers, silent) = await AskAllAsync().ConfigureAwait(false);
@@ -131,7 +132,7 @@ public sealed class ClusterBootstrap
         if (!candidates.SetEquals(_candidates))
             (_candidates, _stableSince) = (candidates, _time.GetTimestamp());
 
-        // Others are told only of nodes that were alive just now. Otherwise they would tell each other of dead nodes for ever.
+        // Share only nodes that have just responded. Otherwise the addresses of dead nodes would circulate indefinitely.
         _actor.Tell(new NodeKnows([.. members.Intersect(candidates)], members.Count > 0 ? [] : [.. candidates]));
         _logged = [.. answers.Values.SelectMany(answer => answer.Members.Concat(answer.Candidates))];
         if (members.Count > 0)
@@ -148,7 +149,7 @@ public sealed class ClusterBootstrap
         }
         else if (_time.GetElapsedTime(_stableSince) < _settings.StableFor)
         {
-            Wait($"It will form the cluster when no node has come or gone for {_settings.StableFor.TotalSeconds:0.#} s.");
+            Wait($"It will form the cluster when the set of nodes has been stable for {_settings.StableFor.TotalSeconds:0.#} s.");
         }
         else if (_silentSince.FirstOrDefault(node => _time.GetElapsedTime(node.Value) < SilentFor) is { Key: { } node })
         {
@@ -161,8 +162,9 @@ public sealed class ClusterBootstrap
     }
 
     /// <summary>
-    /// Returns the members of the cluster by the word of one of them; of the largest if there are two, and none if there is no cluster. Nodes outside only
-    /// repeat what they have heard, perhaps of a cluster that is gone. This node may still count as a member if it has crashed.
+    /// Returns the members of the largest cluster, as reported by one of its members; empty if there is no cluster. Reports from
+    /// non-members are ignored, because they may describe a cluster that is gone. This node is excluded: after a crash, it may still be
+    /// listed as a member.
     /// </summary>
     private HashSet<Address> MembersIn(Dictionary<Address, NodeKnows> answers) => answers
         .Where(answer => answer.Key != _cluster.SelfAddress && answer.Value.Members.Contains(answer.Key))
@@ -173,7 +175,7 @@ public sealed class ClusterBootstrap
 
     private void Join(HashSet<Address> members)
     {
-        // Akka.Cluster repeats the attempt by itself, so it is told only if it asks nobody who is still there.
+        // Akka.Cluster retries by itself, so give it new seed nodes only if none of the previous ones is still a member.
         Wait("It is joining one.");
         if (_joining.Overlaps(members))
             return;
@@ -193,7 +195,7 @@ public sealed class ClusterBootstrap
             return;
         }
 
-        // A process that was suspended meanwhile has lost the votes.
+        // The votes may have expired if the process was suspended in the meantime.
         if (_time.GetElapsedTime(asked) > BootstrapActor.VoteFor / 2)
             return;
 
@@ -201,7 +203,7 @@ public sealed class ClusterBootstrap
         await _cluster.JoinAsync(_cluster.SelfAddress, _stop.Token).ConfigureAwait(false);
     }
 
-    /// <summary>Looks for members of another cluster with the same name: two can begin while the network is cut in two.</summary>
+    /// <summary>Looks for members of another cluster with the same name: a network partition can produce two.</summary>
     private async Task CompareAsync()
     {
         _logged = [];
@@ -217,7 +219,9 @@ public sealed class ClusterBootstrap
         _log.Error("{Node} has found a second cluster. {Obstacle}", _cluster.SelfAddress, Obstacle);
     }
 
-    /// <summary>Asks every node that is registered, and those that others have told of. Returns the answers, and who did not answer.</summary>
+    /// <summary>
+    /// Queries all registered nodes and those that other nodes reported. Returns the responses and the unresponsive nodes.
+    /// </summary>
     private async Task<(Dictionary<Address, NodeKnows> Answers, Address[] Silent)> AskAllAsync()
     {
         var found = await _directory.FindAsync(new Lookup(_settings.Service), FindLimit).ConfigureAwait(false);
@@ -229,7 +233,7 @@ public sealed class ClusterBootstrap
             [.. answers.Where(answer => answer.Knows is null).Select(answer => answer.Node)]);
     }
 
-    /// <summary>Asks a node. Returns null if it does not answer.</summary>
+    /// <summary>Returns null if the node does not respond in time.</summary>
     private async Task<TAnswer?> AskAsync<TAnswer>(Address node, IBootstrapMessage question)
         where TAnswer : class
     {
@@ -243,7 +247,7 @@ public sealed class ClusterBootstrap
         }
     }
 
-    /// <summary>Tells the operator what the node waits for, once.</summary>
+    /// <summary>Records why the node is waiting, and logs the reason when it changes.</summary>
     private void Wait(string obstacle)
     {
         if (Obstacle != obstacle)
