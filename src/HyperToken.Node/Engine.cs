@@ -3,7 +3,7 @@ using Akka.Actor;
 
 namespace HyperToken.Node;
 
-/// <summary>The versions that are at work: this program's, and that of the actor system below it.</summary>
+/// <summary>The versions of this program and of Akka.NET.</summary>
 internal static class Engine
 {
     /// <summary>Akka.NET with its version, for example <c>Akka.NET 1.5.75</c>.</summary>

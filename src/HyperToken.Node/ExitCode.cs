@@ -15,7 +15,7 @@ internal static class ExitCode
     /// <summary>Two claims for the key contradict each other.</summary>
     public const int Contradiction = 3;
 
-    /// <summary>The network has answered, and keeps no such claim.</summary>
+    /// <summary>The network responded, but stores no such claim.</summary>
     public const int NoClaim = 4;
 
     /// <summary>Ctrl-C or SIGTERM stopped the program early, after it had printed its results so far.</summary>

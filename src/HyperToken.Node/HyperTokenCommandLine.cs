@@ -24,22 +24,22 @@ using HyperToken.Storage;
 
 namespace HyperToken.Node;
 
-/// <summary>The verbs of the executable, and what all of them have in common: one line for wrong usage, exit codes, the version.</summary>
+/// <summary>Defines the verbs of the executable and their shared behaviour: one-line usage errors, exit codes and the version.</summary>
 internal static class HyperTokenCommandLine
 {
     private const string Start = """
         Start here:
-          hypertoken up          starts 100 peers; type a line, and all receive it
-          hypertoken up --help   more about it; every command has its own --help
+          hypertoken up          starts 100 peers; type a line to broadcast it
+          hypertoken up --help   lists its options; every command has its own --help
 
         """;
 
-    /// <summary>Runs what the arguments ask for.</summary>
+    /// <summary>Parses the command line and runs its verb.</summary>
     /// <param name="args">The command line.</param>
     /// <param name="output">Standard output.</param>
     /// <param name="error">Standard error.</param>
-    /// <param name="simulator">What makes the runs of <c>simulate</c>; null: the simulator.</param>
-    /// <param name="searcher">What makes the search of <c>simulate --search</c>; null: the simulator's.</param>
+    /// <param name="simulator">Executes the runs of <c>simulate</c>; null for the real simulator.</param>
+    /// <param name="searcher">Executes <c>simulate --search</c>; null for the real fault search.</param>
     /// <returns>An <see cref="ExitCode"/>.</returns>
     public static async Task<int> RunAsync(
         string[] args, TextWriter output, TextWriter error, SimulationRunner? simulator = null, FaultSearcher? searcher = null)
@@ -88,7 +88,7 @@ internal static class HyperTokenCommandLine
 
     private static RootCommand Create(SimulationRunner? simulator, FaultSearcher searcher)
     {
-        var root = new RootCommand("HyperToken is a peer-to-peer overlay: any peer finds any other, and a broadcast reaches everybody without a central server.")
+        var root = new RootCommand("HyperToken is a peer-to-peer overlay: any peer can find any other, and broadcasts reach all peers without a central server.")
         {
             HelpName = "hypertoken",
         };

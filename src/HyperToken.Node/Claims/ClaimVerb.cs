@@ -11,16 +11,18 @@ namespace HyperToken.Node.Claims;
 internal static class ClaimVerb
 {
     private const string Help = $"""
-        The claim outlives this command: the peers closest to the key keep it. The same claim can be made again, also to let it last longer, but only with the same --key-file. Anybody else's claim for the key is a contradiction, and all peers hear of it.
+        The claim outlives this command: the peers closest to the key store it.
+        To repeat or extend a claim, use the same --key-file.
+        Any other claim for the key is a contradiction, and all peers are notified.
 
         {JoinOptions.Help}
 
         Exit code:
-          0  the claim is kept, and it is the only one for the key
-          1  the network cannot be reached, or did not answer; one line on standard error says why. In the second case the claim may be kept nevertheless
+          0  the claim is stored, and it is the only one for the key
+          1  the network is unreachable, or did not respond (the claim may then still be stored); one line on standard error says why
           2  wrong usage; one line on standard error says what is wrong and how to fix it
           3  contradiction: there is another claim for the key
-          4  no peer keeps the claim; one line on standard error says why
+          4  no peer stores the claim; one line on standard error says why
 
         Examples:
           hypertoken claim coin17 "to Bob" --join 127.0.0.1:4100
@@ -32,7 +34,7 @@ internal static class ClaimVerb
     public static Command Create()
     {
         var key = KeyArgument.Create();
-        var value = new Argument<string>("VALUE") { Description = $"What is claimed: at most {Claim.MaxValueLength} bytes, readable for everybody" };
+        var value = new Argument<string>("VALUE") { Description = $"The value to claim, at most {Claim.MaxValueLength} bytes. Every peer can read it" };
         value.Validators.Add(result =>
         {
             if (Encoding.UTF8.GetByteCount(result.GetValue(value) ?? "") is > Claim.MaxValueLength and var length)
@@ -41,11 +43,11 @@ internal static class ClaimVerb
         var until = UntilOption.Create();
         var keyFile = new Option<string?>("--key-file")
         {
-            Description = "File with the key of the claim's author; created if it does not exist. Without it, a new key signs the claim, and nobody can make the same claim again",
+            Description = "File with the private key that signs the claim; created if it does not exist. Without this option, a new key is used, and the claim cannot be repeated or extended",
             HelpName = "FILE",
         };
         var options = new VisitOptions();
-        var command = new Command("claim", "Claims a value for a key, for things that may happen only once. Everybody hears of a second claim.") { key, value, until, keyFile };
+        var command = new Command("claim", "Claims a value for a key, for things that may happen only once. All peers are notified of a contradicting claim.") { key, value, until, keyFile };
         options.AddTo(command);
         command.SetAction(async (parsed, cancellation) =>
         {

@@ -6,16 +6,16 @@ using HyperToken.Overlay.Claims;
 
 namespace HyperToken.Node.Claims;
 
-/// <summary>The claims that the network keeps for a key. The verbs <c>claim</c> and <c>find</c> print it, and so do the commands of <c>up</c>.</summary>
+/// <summary>The claims that the network stores for a key. Printed by <c>claim</c>, <c>find</c> and the matching commands of <c>up</c>.</summary>
 /// <param name="Name"><c>claim</c> or <c>find</c>.</param>
-/// <param name="Key">What the claims are about.</param>
+/// <param name="Key">The claimed key.</param>
 /// <param name="Values">No value, one, or two that contradict each other.</param>
 /// <param name="Keepers">How many peers keep the claim.</param>
-/// <param name="Answers">How many peers have answered.</param>
+/// <param name="Answers">How many peers responded.</param>
 internal sealed record ClaimsEvent(
     [property: JsonIgnore] string Name, string Key, IReadOnlyList<string> Values, int Keepers, int Answers) : ProgramEvent(Name)
 {
-    /// <summary>Why no peer keeps the claim that was made, or null.</summary>
+    /// <summary>Why every keeper rejected the new claim, or null.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Refusal { get; init; }
 

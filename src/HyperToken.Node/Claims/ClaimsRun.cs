@@ -3,15 +3,15 @@ using HyperToken.Overlay.Claims;
 
 namespace HyperToken.Node.Claims;
 
-/// <summary>One run of <c>claim</c> or <c>find</c>: asks the network, and prints what it says.</summary>
+/// <summary>One run of <c>claim</c> or <c>find</c>: sends the request and prints the result.</summary>
 /// <param name="visit">Joins the network.</param>
 /// <param name="output">Standard output.</param>
 /// <param name="error">Standard error.</param>
 internal sealed class ClaimsRun(NetworkVisit visit, EventWriter output, TextWriter error)
 {
     /// <param name="verb">The verb's name.</param>
-    /// <param name="key">What the claims are about.</param>
-    /// <param name="ask">Makes the claim, or looks for it.</param>
+    /// <param name="key">The claimed key.</param>
+    /// <param name="ask">Makes the claim, or looks it up.</param>
     /// <param name="stop">Ends the run early.</param>
     /// <returns>An <see cref="ExitCode"/>.</returns>
     public async Task<int> RunAsync(string verb, string key, Func<HyperTokenPeer, Task<ClaimResult>> ask, CancellationToken stop)

@@ -12,7 +12,7 @@ internal static class FindVerb
 
         Exit code:
           0  there is one claim for the key
-          1  the network cannot be reached, or did not answer; one line on standard error says why
+          1  the network is unreachable, or did not respond; one line on standard error says why
           2  wrong usage; one line on standard error says what is wrong and how to fix it
           3  contradiction: there are two claims for the key
           4  there is no claim for the key

@@ -12,11 +12,11 @@ internal sealed class NetworkVisit(SeedOptions seeds, Config config)
 {
     private static readonly TimeSpan JoinLimit = TimeSpan.FromSeconds(30);
 
-    /// <summary>Joins, asks and leaves.</summary>
-    /// <exception cref="NoNetworkException">Nobody let the peer join, or it got no answer.</exception>
+    /// <summary>Joins the network, runs the request and leaves.</summary>
+    /// <exception cref="NoNetworkException">The peer could not join, or received no response.</exception>
     public async Task<TAnswer> AskAsync<TAnswer>(Func<HyperTokenPeer, Task<TAnswer>> ask, CancellationToken stop)
     {
-        // Without an address the peer is a leaf, so nobody relies on it in the short time that it is there.
+        // A peer without an address is a leaf, so no other peer depends on it during its short life.
         using var keys = KeyPair.Generate();
         using var system = ActorSystem.Create("hypertoken", config);
         var peer = await system.HyperToken().StartPeerAsync(new PeerOptions { Keys = keys, Settings = system.HyperToken().Settings.WithoutLogFile });
@@ -31,7 +31,7 @@ internal sealed class NetworkVisit(SeedOptions seeds, Config config)
         }
         finally
         {
-            // The answer counts even if the goodbye fails.
+            // The response is valid even if leaving fails.
             await peer.LeaveAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -50,12 +50,12 @@ internal sealed class NetworkVisit(SeedOptions seeds, Config config)
         }
         catch (TimeoutException)
         {
-            // The obstacle says why.
+            // The exception below reports the last join failure.
         }
 
         throw new NoNetworkException($"the network cannot be joined: {obstacle}");
     }
 }
 
-/// <summary>There is no network, or it did not answer. The message says why.</summary>
+/// <summary>The network could not be joined, or did not respond. The message says why.</summary>
 internal sealed class NoNetworkException(string message) : Exception(message);

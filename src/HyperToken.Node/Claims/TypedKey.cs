@@ -5,21 +5,21 @@ using HyperToken.Overlay.Claims;
 namespace HyperToken.Node.Claims;
 
 /// <summary>
-/// A key as somebody typed it, perhaps with a line end or with another Unicode spelling of a letter. The network knows only hashes, so
-/// an earlier claim may be kept under this spelling or under the usual one. Commands therefore use both.
+/// A key as the user entered it, possibly with surrounding whitespace or in another Unicode normalization form. The network stores only
+/// hashes, so an earlier claim may exist under the entered or the normalized spelling. Commands therefore use both.
 /// </summary>
 /// <param name="typed">The key.</param>
-/// <param name="error">Gets a warning if the key is unusual.</param>
+/// <param name="error">Receives a warning if the key is not normalized or was not valid UTF-8.</param>
 internal sealed class TypedKey(string typed, TextWriter error)
 {
-    /// <summary>Trimmed, and in Unicode's form NFC. <see cref="string.Normalize()"/> does nothing in a program that runs without ICU.</summary>
+    /// <summary>The key, trimmed and normalized to NFC. <see cref="string.Normalize()"/> does nothing in a program that runs without ICU.</summary>
     private readonly string _usual = ENSNormalize.NF.NFC(typed.TrimStart('\uFEFF').Trim());
 
-    /// <summary>Makes a claim under each spelling. It is only as safe as under the spelling with fewer keepers.</summary>
+    /// <summary>Makes a claim under each spelling, and reports the lower number of keepers, which determines how safe the claim is.</summary>
     public async Task<ClaimResult> ClaimAsync(Func<string, Task<ClaimResult>> claim) =>
         Combine([.. (await AskAsync(claim)).OrderBy(result => result.Keepers)]);
 
-    /// <summary>Looks for claims under each spelling. One that is kept under either counts.</summary>
+    /// <summary>Looks up claims under each spelling. A claim under either spelling counts.</summary>
     public async Task<ClaimResult> FindAsync(HyperTokenPeer peer) =>
         Combine([.. (await AskAsync(spelling => peer.FindClaimAsync(spelling))).OrderByDescending(result => result.Keepers)]);
 
@@ -33,7 +33,7 @@ internal sealed class TypedKey(string typed, TextWriter error)
         return Task.WhenAll(new[] { _usual, typed }.Distinct().Select(ask));
     }
 
-    /// <summary>Returns the counts of the first result with the claims of all. A spelling without answers may hide a claim, so its counts win.</summary>
+    /// <summary>Combines the counts of the first result with the claims of all results. A spelling that got no response may hide a claim, so its counts take precedence.</summary>
     private static ClaimResult Combine(ClaimResult[] results) => results.FirstOrDefault(result => result.Answers == 0, results[0]) with
     {
         Claims = [.. results.SelectMany(result => result.Claims).DistinctBy(claim => (claim.Author, Convert.ToHexString(claim.Value.Span))).Take(2)],

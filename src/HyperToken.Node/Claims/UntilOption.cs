@@ -5,10 +5,10 @@ using HyperToken.UserInput;
 
 namespace HyperToken.Node.Claims;
 
-/// <summary>The option <c>--until</c>: when a claim ends.</summary>
+/// <summary>The option <c>--until</c>: when a claim expires.</summary>
 internal static class UntilOption
 {
-    /// <summary>A claim must last for a minute when the network gets it, and joining the network takes time.</summary>
+    /// <summary>A claim must be valid for at least a minute when the network receives it, and joining the network takes time.</summary>
     private static readonly TimeSpan Shortest = 2 * Claim.MinLifetime;
 
     private static readonly string[] DateFormats = ["yyyy-MM-dd", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd'T'HH:mm:ssK", "yyyy-MM-dd HH:mmK", "yyyy-MM-dd HH:mm:ssK"];
@@ -17,7 +17,7 @@ internal static class UntilOption
     {
         var option = new Option<string>("--until")
         {
-            Description = $"When the claim ends, {Shortest.Minutes} minutes to {Claim.MaxLifetime.Days} days from now: after a time such as 30d, 12h or 90m, or at a date in UTC such as 2030-01-31 or 2030-01-31T18:00",
+            Description = $"When the claim expires: a duration such as 30d, 12h or 90m, or a UTC date such as 2030-01-31 or 2030-01-31T18:00. Must be {Shortest.Minutes} minutes to {Claim.MaxLifetime.Days} days from now",
             HelpName = "END",
             DefaultValueFactory = static _ => "30d",
         };
@@ -30,7 +30,7 @@ internal static class UntilOption
         return option;
     }
 
-    /// <summary>The end of the claim, or null if the text does not name one or no claim can end then.</summary>
+    /// <summary>Returns the expiry time, or null if the text is invalid or the time is out of range.</summary>
     public static DateTimeOffset? TryParse(string? text, DateTimeOffset now)
     {
         var lifetime = Units.ReadTime(text ?? "") ?? DateOf(text) - now;

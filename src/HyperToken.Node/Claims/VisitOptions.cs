@@ -42,7 +42,7 @@ internal sealed class VisitOptions
         var config = ConfigurationFactory.ParseString(SecretFile.ToNetworkSecret(parsed.GetValue(_secret)))
             .WithFallback(UpSettings.Compose(parsed.GetValue(_config), strategy: null, links: null, k: null, alpha: null, ttl: null));
 
-        // Refuses wrong settings before anything runs.
+        // Rejects invalid settings before anything runs.
         HyperTokenSettings.Create(config);
         var visit = new NetworkVisit(_join.Read(parsed), _logLevel.Apply(parsed, config));
         var (output, error) = (parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error);

@@ -12,13 +12,13 @@ internal sealed class ClusterOptions
 
     private readonly Option<string?> _node = new("--cluster")
     {
-        Description = "This node's address in an Akka cluster, which other nodes must reach. The peer then finds those of the other nodes by itself",
+        Description = "Run as an Akka cluster node at this address, which the other nodes must be able to reach. The peer discovers the peers of the other nodes automatically",
         HelpName = "HOST:PORT",
     };
 
     private readonly Option<string[]> _seeds = new("--cluster-seed")
     {
-        Description = "A node through which to join the cluster. Give every node the same two or three, in the same order: the first begins the cluster if no other is in one. SYSTEM is the name of its actor system, if it is a service of yours",
+        Description = "A seed node of the Akka cluster. Give every node the same two or three, in the same order: the first one forms the cluster if none exists. To join the cluster of your own service, give its actor system name as SYSTEM",
         HelpName = "[SYSTEM@]HOST:PORT",
         CustomParser = JoinOptions.SplitAddresses,
     };
@@ -45,11 +45,11 @@ internal sealed class ClusterOptions
     /// <inheritdoc cref="IsGiven(ParseResult)"/>
     public bool IsGiven(CommandResult parsed) => parsed.GetValue(_node) is not null;
 
-    /// <summary>The name that the actor system needs: all nodes of a cluster have the same.</summary>
+    /// <summary>The name of the actor system, which must be the same on all nodes of a cluster.</summary>
     public string SystemName(ParseResult parsed) =>
         (parsed.GetValue(_seeds) ?? []).Append(parsed.GetValue(_node) ?? "").Select(node => Split(node).System).FirstOrDefault(system => system is not null) ?? DefaultSystem;
 
-    /// <summary>The settings of Akka.NET that follow from the options; nothing without them.</summary>
+    /// <summary>Converts the options to Akka.NET settings in HOCON; empty without <c>--cluster</c>.</summary>
     /// <param name="parsed">The options.</param>
     /// <param name="config">The other settings, which may switch on TLS.</param>
     public string ToSettings(ParseResult parsed, Config config)
@@ -64,7 +64,8 @@ internal sealed class ClusterOptions
             akka {
               actor.provider = cluster
               remote.dot-netty.tcp { hostname = "{{host}}", port = {{port}} }
-              cluster.seed-nodes = [{{string.Join(", ", seeds.Select(seed => $"\"{protocol}://{SystemName(parsed)}@{Split(seed).Node}\""))}}]
+              cluster.seed-nodes = [{{string.Join(
+                  ", ", seeds.Select(seed => $"\"{protocol}://{SystemName(parsed)}@{Split(seed).Node}\""))}}]
             }
 
             """;

@@ -7,14 +7,14 @@ internal static class CommonOptions
 {
     public static Option<string?> Config() => new("--config")
     {
-        Description = "HOCON file with the sections hypertoken and akka; the command line takes precedence over it",
+        Description = "HOCON configuration file with the sections hypertoken and akka. Command-line options take precedence",
         HelpName = "FILE",
     };
 
-    /// <param name="more">What else there is to know about the secret in this verb.</param>
+    /// <param name="more">Verb-specific text to insert into the description.</param>
     public static Option<string?> Secret(string more = "") => new("--secret-file")
     {
-        Description = $"File with the network's secret, the same for all its peers; others cannot join{more}. While the secret changes, the file has several lines: the first is used, and all are accepted",
+        Description = $"File with the network secret, which all peers share and need in order to join{more}. To rotate the secret, list several, one per line: the first is used, and all are accepted",
         HelpName = "FILE",
     };
 

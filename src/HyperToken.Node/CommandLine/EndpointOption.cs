@@ -8,8 +8,8 @@ namespace HyperToken.Node.CommandLine;
 internal static class EndpointOption
 {
     /// <summary>
-    /// The environment variable with the default of <c>--listen</c>. An image sets it, because only the container itself could reach the usual default,
-    /// and <c>hypertoken health</c> reads it, so that the image's health check finds the port.
+    /// The environment variable that holds the default of <c>--listen</c>. The container image sets it, because loopback is unreachable
+    /// from outside the container. <c>hypertoken health</c> reads it to find the port.
     /// </summary>
     public const string Variable = "HYPERTOKEN_LISTEN";
 
@@ -31,7 +31,7 @@ internal static class EndpointOption
         return option;
     }
 
-    /// <summary>The endpoint, or null if the text is not one. An address without a port is not enough.</summary>
+    /// <summary>Parses an endpoint, or returns null if the text is invalid. The port is required.</summary>
     public static IPEndPoint? TryParse(string? text) =>
         text is not null && text.LastIndexOf(':') > text.LastIndexOf(']') && IPEndPoint.TryParse(Localhost.Resolve(text), out var endpoint) ? endpoint : null;
 }

@@ -22,7 +22,7 @@ internal sealed partial class EnvironmentOptions(IDictionary environment, TextWr
 
     private const string Prefix = "HYPERTOKEN_";
 
-    /// <summary>Their options read these as defaults, so that an image can set them and still run a leaf.</summary>
+    /// <summary>These variables only supply defaults and do not count as given options, so an image can set them and still run a leaf.</summary>
     private static readonly string[] Defaults = [EndpointOption.Variable, NetworkOptions.AdvertiseVariable, AskOptions.TokenVariable];
 
     private readonly SortedDictionary<string, string> _variables = new(
@@ -31,7 +31,7 @@ internal sealed partial class EnvironmentOptions(IDictionary environment, TextWr
 
     private readonly List<string> _inUse = [];
 
-    /// <summary>Adds the variables that gave options to a refusal, which may be about an option that the user has not typed.</summary>
+    /// <summary>Appends the variables in use to an error message, because the error may concern an option that the user did not type.</summary>
     public string Explain(string refusal) => _inUse.Count == 0 ? refusal : $"{refusal.TrimEnd('.')}. Variables in use: {string.Join(", ", _inUse)}.";
 
     /// <summary>Parses a command line together with the variables.</summary>
@@ -44,7 +44,7 @@ internal sealed partial class EnvironmentOptions(IDictionary environment, TextWr
 
         var waiting = OptionsOf(verb).Where(option => _variables.ContainsKey(VariableOf(option)) && parsed.GetResult(option) is not { Implicit: false }).ToList();
 
-        // Some options need another one, so try again after each that was added.
+        // Some options require another option, so retry the remaining ones after each addition.
         while (SinglesAndPairs(waiting).FirstOrDefault(options => ErrorWith(options) is null) is { } fitting)
         {
             waiting = [.. waiting.Except(fitting)];
@@ -72,7 +72,7 @@ internal sealed partial class EnvironmentOptions(IDictionary environment, TextWr
 
     private static ParseResult ParseOnly(RootCommand root, string[] args) => root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
 
-    /// <summary>A simulation takes none: the same command has to give the same run everywhere.</summary>
+    /// <summary><c>simulate</c> takes no options from variables: the same command must produce the same run everywhere.</summary>
     private static IEnumerable<Option> OptionsOf(Command verb) => verb.Name == "simulate" ? [] : verb.Options.Where(option => option is not HelpOption);
 
     private static string VariableOf(Option option) => Prefix + option.Name.TrimStart('-').Replace('-', '_').ToUpperInvariant();
@@ -115,7 +115,7 @@ internal sealed partial class EnvironmentOptions(IDictionary environment, TextWr
     [GeneratedRegex($"^{Prefix}(_|IMAGE$|REQUIRE_)", RegexOptions.IgnoreCase)]
     private static partial Regex OfOtherReaders();
 
-    /// <summary>Kubernetes makes these for every service, also for one whose name begins with <c>hypertoken</c>.</summary>
+    /// <summary>Kubernetes defines these variables for every service, including services whose names start with <c>hypertoken</c>.</summary>
     [GeneratedRegex(@"^\w+_(SERVICE_(HOST|PORT)|PORT_[0-9]+_(TCP|UDP|SCTP)|PORT=(tcp|udp|sctp)://)")]
     private static partial Regex OfKubernetes();
 }

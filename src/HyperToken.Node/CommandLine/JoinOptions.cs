@@ -9,14 +9,14 @@ internal sealed class JoinOptions
 {
     private readonly Option<string[]> _join = new("--join")
     {
-        Description = "A bootstrap peer, through which to join the network; see below. Repeat the option, or use commas, to name several. The peer tries them until one answers",
+        Description = "Address of a bootstrap peer through which to join the network; the formats are listed below. Repeat the option or use commas to give several. They are tried until one responds",
         HelpName = "ADDRESS",
         CustomParser = SplitAddresses,
     };
 
     private readonly Option<string?> _contacts = new("--contacts")
     {
-        Description = "File that keeps the addresses of known peers, so that the next start finds the network even if no bootstrap peer answers",
+        Description = "File in which to save the addresses of known peers, so that the peer can rejoin after a restart even if no bootstrap peer responds",
         HelpName = "FILE",
     };
 
@@ -33,11 +33,11 @@ internal sealed class JoinOptions
     public const string Help = """
         Addresses of bootstrap peers (--join):
           ws://host:port   the address that a peer or relay prints when it starts; wss:// with TLS. A bare host:port means ws://
-          dns://name:port  all addresses of a name, without TLS; resolved again as long as the peer knows nobody
-          file:PATH        a file with one address per line, read again as long as the peer knows nobody
+          dns://name:port  all addresses of a DNS name, without TLS; resolved again while the peer has no contacts
+          file:PATH        a file with one address per line; read again while the peer has no contacts
         """;
 
-    /// <summary>Reads the values of an option, each of which may hold several addresses. An empty value stays, so that it is refused.</summary>
+    /// <summary>Reads the values of an option, each of which may hold several addresses. An empty value stays, so that it is rejected.</summary>
     public static string[] SplitAddresses(ArgumentResult values) =>
         [.. values.Tokens.SelectMany(token => PeerAddress.Split(token.Value).DefaultIfEmpty(token.Value))];
 
@@ -54,7 +54,7 @@ internal sealed class JoinOptions
     /// <summary>Whether the command line names a bootstrap peer, or a file that may name one.</summary>
     public bool IsGiven(CommandResult result) => result.GetValue(_join) is { Length: > 0 } || result.GetValue(_contacts) is not null;
 
-    /// <summary>The checked options.</summary>
+    /// <summary>The validated options.</summary>
     public SeedOptions Read(ParseResult parsed) => new()
     {
         Sources = [.. (parsed.GetValue(_join) ?? []).Select(SeedSource.Parse)],

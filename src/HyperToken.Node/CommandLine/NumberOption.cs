@@ -4,7 +4,7 @@ using System.Globalization;
 
 namespace HyperToken.Node.CommandLine;
 
-/// <summary>Options that take a whole number and refuse what is out of range.</summary>
+/// <summary>Options that take an integer and validate its range.</summary>
 internal static class NumberOption
 {
     /// <summary>An option with a default.</summary>

@@ -5,7 +5,7 @@ namespace HyperToken.Node.CommandLine;
 /// <summary>Rules between options. The parser checks them, so that <see cref="EnvironmentOptions"/> can ignore an environment variable that breaks a rule.</summary>
 internal static class OptionRules
 {
-    /// <summary>Refuses an option that is given without another one.</summary>
+    /// <summary>Rejects an option that is given without another one.</summary>
     public static void Needs(this Option option, Option other, string refusal) => option.Validators.Add(result =>
     {
         if (result.GetResult(other) is null)

@@ -13,8 +13,8 @@ internal static class SecretFile
     /// <summary>Reads the secrets of a file, one on each line.</summary>
     /// <param name="option">The option that names the file.</param>
     /// <param name="path">The file.</param>
-    /// <param name="most">How many there may be.</param>
-    /// <exception cref="UsageException">The file cannot be read, or holds no good secret.</exception>
+    /// <param name="most">The maximum number of secrets.</param>
+    /// <exception cref="UsageException">The file cannot be read, or contains no valid secret.</exception>
     public static string[] Read(string option, string path, int most)
     {
         try
@@ -37,16 +37,16 @@ internal static class SecretFile
         }
     }
 
-    /// <summary>Writes the file of <see cref="CommonOptions.Secret"/> as a setting; nothing, if there is no file.</summary>
-    /// <exception cref="UsageException">The file cannot be read, or holds no good secret.</exception>
+    /// <summary>Converts the file of <see cref="CommonOptions.Secret"/> to a HOCON setting; empty if there is no file.</summary>
+    /// <exception cref="UsageException">The file cannot be read, or contains no valid secret.</exception>
     public static string ToNetworkSecret(string? path) => ToSetting("hypertoken.network-secret", "--secret-file", path, SettingsReader.MaxSecrets);
 
-    /// <summary>Writes the secrets of a file as a setting in HOCON; nothing, if there is no file.</summary>
-    /// <exception cref="UsageException">The file cannot be read, or holds no good secret.</exception>
+    /// <summary>Converts the secrets in a file to a HOCON setting; empty if there is no file.</summary>
+    /// <exception cref="UsageException">The file cannot be read, or contains no valid secret.</exception>
     public static string ToSetting(string setting, string option, string? path, int most) =>
         path is null ? "" : $"{setting} = {HoconVariables.Quote(string.Join(' ', Read(option, path, most)))}\n";
 
-    /// <summary>Says what is wrong without showing any of the secret; null if nothing is.</summary>
+    /// <summary>Describes why a secret is invalid without revealing any of it; null if it is valid.</summary>
     private static string? ProblemOf(string secret) =>
         secret.AsSpan().IndexOfAnyExceptInRange('!', '~') is >= 0 and var at ? $"character {at + 1} is not allowed. {Rule}"
         : secret.Length < NetworkSecret.MinLength ? $"it has only {secret.Length} characters. {Rule}"

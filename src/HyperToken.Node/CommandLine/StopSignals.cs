@@ -5,8 +5,9 @@ using HyperToken.Node.Streams;
 namespace HyperToken.Node.CommandLine;
 
 /// <summary>
-/// Ctrl-C or SIGTERM stops the program in order; a second one ends the process at once. A second signal within half a second does not count: some
-/// shells and supervisors signal both the process and its group. SIGHUP, from a terminal that closes, only ever stops it in order.
+/// Ctrl-C or SIGTERM starts a graceful shutdown, and a second signal ends the process immediately. A second signal within half a second is
+/// ignored, because some shells and supervisors signal both the process and its group. SIGHUP, which a closing terminal sends, always means
+/// a graceful shutdown.
 /// </summary>
 internal sealed class StopSignals : IDisposable
 {
@@ -29,7 +30,7 @@ internal sealed class StopSignals : IDisposable
     /// <summary>Cancelled by the first signal.</summary>
     public CancellationToken Token => _stop.Token;
 
-    /// <summary>For a verb that would print for ever: it also stops when the program that reads its output has gone.</summary>
+    /// <summary>Also stops when the reader of standard output closes it. For verbs that would otherwise print forever.</summary>
     public static StopSignals OrClosedOutput(CancellationToken cancellation) => new(cancellation, StandardStreams.OutputClosed);
 
     public void Dispose()

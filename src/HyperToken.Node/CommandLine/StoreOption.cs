@@ -3,7 +3,7 @@ using HyperToken.Node.Configuration;
 
 namespace HyperToken.Node.CommandLine;
 
-/// <summary>An option that names a file in which peers keep something over restarts.</summary>
+/// <summary>An option that names a file in which peers persist data across restarts.</summary>
 internal sealed class StoreOption : Option<string?>
 {
     private readonly string _setting;
@@ -19,14 +19,14 @@ internal sealed class StoreOption : Option<string?>
         });
     }
 
-    /// <param name="more">What else there is to know about the file in this verb.</param>
+    /// <param name="more">Verb-specific text to append to the description.</param>
     public static StoreOption Claims(string more) =>
-        new("--claims", "hypertoken.claims.file", $"File that keeps the claims of others over a restart; created if it does not exist. {more}");
+        new("--claims", "hypertoken.claims.file", $"File in which stored claims persist across restarts; created if it does not exist. {more}");
 
     public static StoreOption MessageLog() => new(
         "--message-log", "hypertoken.log.path",
-        "File that keeps all broadcasts for a day, up to 1 GiB, for named subscriptions here and elsewhere; created if it does not exist. 'hypertoken log' prints it");
+        "Log file that retains all broadcasts for the named subscriptions of this and other peers; created if it does not exist. The default retention is one day, up to 1 GiB. Print it with 'hypertoken log'");
 
-    /// <summary>Writes the option as a setting in HOCON; nothing, if there is no file.</summary>
+    /// <summary>Converts the option to a HOCON setting; empty if the option is not given.</summary>
     public string ToSetting(ParseResult parsed) => parsed.GetValue(this) is { } path ? $"{_setting} = {HoconVariables.Quote(path)}\n" : "";
 }

@@ -10,7 +10,7 @@ internal static class StrategyOption
     {
         var option = new Option<string?>("--strategy")
         {
-            Description = "How the peers organise: kademlia (each knows a few others, default), naive (each is connected to all, for fewer than 50 peers), supernode (most are leaves, attached to a few supernodes), hybrid (the same, and leaves can be found by id) or auto (each peer chooses by the size of the network)",
+            Description = "Routing strategy: kademlia (default; each peer knows a few others), naive (full mesh, for fewer than 50 peers), supernode (most peers are leaves attached to a few supernodes), hybrid (like supernode, but leaves can be looked up by id) or auto (each peer chooses by network size)",
             HelpName = "NAME",
         };
         option.Validators.Add(result =>

@@ -5,8 +5,8 @@ using HyperToken.Node.Reporting;
 
 namespace HyperToken.Node.CommandLine;
 
-/// <summary>The help of a verb: its options, then what else there is to know.</summary>
-/// <param name="more">What follows the options.</param>
+/// <summary>Prints the generated help of a verb, followed by additional text.</summary>
+/// <param name="more">The text that follows the options.</param>
 internal sealed class VerbHelp(string more) : SynchronousCommandLineAction
 {
     public override bool ClearsParseErrors => true;

@@ -10,9 +10,9 @@ internal static class ActorSystemConfig
     private static readonly string Logger = typeof(StandardErrorLogger).AssemblyQualifiedName!;
 
     /// <summary>
-    /// A configuration file cannot change these settings, because standard output belongs to the program's answers. Nothing is logged
-    /// until <see cref="LogLevelOption"/> sets the level. The program ends its peers and relays by itself when it gets a signal; Akka.NET would
-    /// do the same at the same time.
+    /// A configuration file cannot override these settings, because standard output is reserved for the program's results. Nothing is
+    /// logged until <see cref="LogLevelOption"/> sets the level. The program handles signals and shuts down its peers and relays itself, so
+    /// Akka.NET's shutdown hook would race with it.
     /// </summary>
     public static Config Forced { get; } = ConfigurationFactory.ParseString($$"""
         akka {
@@ -24,7 +24,7 @@ internal static class ActorSystemConfig
         """);
 
     /// <summary>
-    /// A configuration file can change these settings. A network that lives for minutes needs roles and strategies within seconds.
+    /// A configuration file can override these settings. A network that runs for minutes must settle roles and strategies in seconds.
     /// </summary>
     public static Config Defaults { get; } = ConfigurationFactory.ParseString($$"""
         akka {

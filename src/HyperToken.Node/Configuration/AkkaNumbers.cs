@@ -6,8 +6,8 @@ using HyperToken.UserInput;
 namespace HyperToken.Node.Configuration;
 
 /// <summary>
-/// Prepares the numbers, sizes and times of a file that Akka.NET reads by itself. It crashes without naming the setting if one has no value,
-/// or a unit such as <c>min</c>.
+/// Normalizes the numbers, sizes and durations that Akka.NET itself reads from a configuration file. Akka.NET crashes without naming the
+/// setting if a value is missing or has a unit such as <c>min</c>.
 /// </summary>
 internal static class AkkaNumbers
 {
@@ -16,7 +16,7 @@ internal static class AkkaNumbers
         .WithFallback(ConfigurationFactory.FromResource<Akka.Cluster.ClusterSettings>("Akka.Cluster.Configuration.Cluster.conf"))
         .WithFallback(HyperTokenSettings.DefaultConfig));
 
-    /// <summary>Converts units to those of Akka.NET, and removes numbers without a value with a warning.</summary>
+    /// <summary>Converts units to those that Akka.NET accepts. Removes numeric settings that have no value, with a warning.</summary>
     public static void Prepare(Config file, Action<string> warn)
     {
         var root = file.Root?.GetObject()?.Items;
@@ -47,7 +47,7 @@ internal static class AkkaNumbers
         }
     }
 
-    /// <summary>The default tells a time from a size. Akka.NET knows the unit m, which can be either.</summary>
+    /// <summary>The default value shows whether the setting is a duration or a size. The ambiguous unit <c>m</c> is left to Akka.NET.</summary>
     private static string? Convert(string text, string byDefault)
     {
         if (text.EndsWith('m'))

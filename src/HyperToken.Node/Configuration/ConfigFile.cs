@@ -7,13 +7,13 @@ using HyperToken.UserInput;
 
 namespace HyperToken.Node.Configuration;
 
-/// <summary>Reads the file of <c>--config</c>, and refuses one that would not do what its author expects.</summary>
+/// <summary>Reads the file of <c>--config</c>, and rejects one that would not do what its author expects.</summary>
 internal static partial class ConfigFile
 {
     /// <summary>Reads a HOCON file.</summary>
     /// <param name="path">The file.</param>
     /// <param name="variable">Returns the value of an environment variable, or null.</param>
-    /// <param name="error">Gets a warning about a mistake with which the program can run.</param>
+    /// <param name="error">Receives warnings about non-fatal mistakes.</param>
     /// <exception cref="UsageException">The file cannot be read, is not HOCON, or has a setting outside its section.</exception>
     public static Config Read(string path, Func<string, string?> variable, TextWriter error)
     {
@@ -42,7 +42,7 @@ internal static partial class ConfigFile
 
             if (syntax.FirstMistake is { } mistake)
             {
-                // If a setting is wrong, the mistake is the likely cause, and the better message.
+                // If a setting is invalid, report the syntax mistake instead, because it is the likely cause.
                 HyperTokenSettings.Create(config);
                 error.WriteLine($"hypertoken: --config {path} may be misread: {mistake}.");
             }
@@ -59,8 +59,8 @@ internal static partial class ConfigFile
         UsageException NotHocon(string problem) => new($"--config {path} is not HOCON: {syntax.FirstMistake ?? problem}. See hocon/peer.conf for an example.");
     }
 
-    /// <summary>Is stricter than a start, because nobody reads the warnings of a running process.</summary>
-    /// <exception cref="UsageException">The file is empty, as a pipe is that was read before, or it may be misread.</exception>
+    /// <summary>Validates the file more strictly than at startup, because warnings from a running process go unnoticed.</summary>
+    /// <exception cref="UsageException">The file is empty, missing or a pipe, or it has a syntax mistake.</exception>
     public static void CheckForReload(string? path)
     {
         if (path is null)
@@ -84,7 +84,7 @@ internal static partial class ConfigFile
         }
         catch (Exception failed) when (IsUnreadable(failed))
         {
-            // Read reports it.
+            // The Read method reports an unreadable file.
             return false;
         }
     }
@@ -93,7 +93,7 @@ internal static partial class ConfigFile
     {
         try
         {
-            // Akka.NET knows only line feeds as line ends, and does not see an = that is the last character.
+            // Akka.NET recognises only LF line endings, and misses an = that is the last character.
             return SavedText.Read(path).ReplaceLineEndings("\n") + "\n";
         }
         catch (Exception failed) when (IsUnreadable(failed))
@@ -117,7 +117,7 @@ internal static partial class ConfigFile
         }
     }
 
-    /// <summary>Whether a value contains itself. Akka.NET would end the process when it reads one.</summary>
+    /// <summary>Whether a value contains itself. Reading such a value with Akka.NET would crash the process.</summary>
     private static bool IsEndless(HoconValue? value, HashSet<HoconValue> around)
     {
         if (value is null)

@@ -14,11 +14,11 @@ internal sealed class EnvironmentSettings
     private const string Prefix = "hypertoken__";
     private static readonly Config Known = HyperTokenSettings.DefaultConfig.WithFallback(ClientSettings.DefaultConfig);
 
-    /// <summary>The names of the variables by the paths of their settings.</summary>
+    /// <summary>Maps the path of each setting to the name of its variable.</summary>
     private readonly Dictionary<string, string> _names = [];
 
     /// <param name="variables">All environment variables.</param>
-    /// <exception cref="UsageException">Two of them mean the same setting, or one names a section.</exception>
+    /// <exception cref="UsageException">Two variables name the same setting, or a variable names a section.</exception>
     public EnvironmentSettings(IDictionary variables)
     {
         var hocon = new List<string>();
@@ -42,21 +42,20 @@ internal sealed class EnvironmentSettings
     /// <summary>The settings of this process.</summary>
     public static EnvironmentSettings Current => new(Environment.GetEnvironmentVariables());
 
-    /// <summary>The settings.</summary>
     public Config Config { get; }
 
-    /// <summary>Returns the settings after a warning for each time that needs a unit.</summary>
+    /// <summary>Returns the settings, and warns about each duration that lacks a unit.</summary>
     public Config Read(TextWriter error)
     {
         TimeUnits.Complete(Config, path => _names[path], error);
         return Config;
     }
 
-    /// <summary>Says what is wrong with a setting. If a variable gave it, the message names the variable.</summary>
+    /// <summary>Describes an invalid setting. If the value came from a variable, the message names the variable.</summary>
     public string Explain(HyperTokenConfigurationException wrong) =>
         _names.TryGetValue(wrong.Path, out var name) ? new HyperTokenConfigurationException(name, wrong.Found, wrong.Allowed).Message : wrong.Message;
 
-    /// <summary>Any text is a value as it is, whatever characters it has. Where a list is expected, it may be a list.</summary>
+    /// <summary>Quotes a value so that HOCON takes it literally. A value in brackets becomes a list, unless the setting is a string.</summary>
     private static string HoconOf(string path, string value)
     {
         if (!value.StartsWith('[') || !value.EndsWith(']') || Known.GetValue(path)?.IsString() == true)

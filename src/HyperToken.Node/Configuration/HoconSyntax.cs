@@ -3,8 +3,8 @@ using System.Text.RegularExpressions;
 namespace HyperToken.Node.Configuration;
 
 /// <summary>
-/// Finds the usual mistakes in HOCON, with their lines. Akka.NET's parser names no line, misreads some mistakes silently, and fills the
-/// memory when it meets one in a list.
+/// Finds common HOCON mistakes and their line numbers. Akka.NET's parser reports no line numbers, silently misreads some mistakes, and runs
+/// out of memory on some mistakes inside lists.
 /// </summary>
 internal sealed partial class HoconSyntax
 {
@@ -37,20 +37,20 @@ internal sealed partial class HoconSyntax
         FirstMistake = _mistakes.OrderBy(mistake => mistake.At).Select(mistake => $"line {LineAt(hocon, mistake.At)} {mistake.Problem}").FirstOrDefault();
     }
 
-    /// <summary>Names the first wrong line and the remedy; null if there is none.</summary>
+    /// <summary>Describes the first mistake, with its line number and its fix; null if there is none.</summary>
     public string? FirstMistake { get; }
 
-    /// <summary>Whether a list is wrong in a way that keeps Akka.NET's parser from ending.</summary>
+    /// <summary>Whether a malformed list would send Akka.NET's parser into an infinite loop.</summary>
     public bool HasBrokenList { get; private set; }
 
     /// <summary>Returns the text with spaces in place of its comments.</summary>
     public static string WithoutComments(string hocon) =>
         CommentOrText().Replace(hocon, part => part.Groups["comment"].Success ? " " : part.Value);
 
-    /// <summary>Returns the number of the line that holds a position, from 1.</summary>
+    /// <summary>Returns the one-based line number of a position.</summary>
     public static int LineAt(string text, int position) => 1 + text.AsSpan(0, position).Count('\n');
 
-    /// <summary>Overwrites a comment, a quoted text or a substitution, so that its characters do not count as syntax and all positions stay.</summary>
+    /// <summary>Masks a comment, a quoted string or a substitution, so that its characters do not count as syntax. Positions are preserved.</summary>
     private string CheckAndHide(Match part)
     {
         var quoted = part.Groups["quoted"].Value;
@@ -62,7 +62,7 @@ internal sealed partial class HoconSyntax
         return new string(part.Groups["comment"].Success ? ' ' : '_', part.Length);
     }
 
-    /// <summary>Finds reserved characters and lists that are not closed, and overwrites the entries of lists, which look like names without a value.</summary>
+    /// <summary>Finds reserved characters and unclosed lists. Masks list entries, which would look like names without a value.</summary>
     private string CheckAndHideLists(string text)
     {
         var outline = text.ToCharArray();
@@ -99,7 +99,7 @@ internal sealed partial class HoconSyntax
         return new string(outline);
     }
 
-    /// <summary>The slashes of an address without quotes are not meant as a comment.</summary>
+    /// <summary>The slashes in an unquoted URL do not count as the start of a comment.</summary>
     [GeneratedRegex("""(?<comment>(#|(?<!:)//).*)|"{3}[\s\S]*?"{3}|(?<quoted>"(\\[\s\S]|[^"\\])*"?)|\$\{[^}]*\}""")]
     private static partial Regex CommentOrText();
 

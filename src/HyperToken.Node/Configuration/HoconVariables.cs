@@ -4,16 +4,16 @@ using Akka.Configuration;
 namespace HyperToken.Node.Configuration;
 
 /// <summary>
-/// Puts environment variables into HOCON in place of <c>${NAME}</c> and <c>${?NAME}</c>. Akka.NET looks for these names only in the file itself, and lets
-/// <c>k = ${?NAME}</c> delete an earlier <c>k = 20</c> if there is no such name.
+/// Substitutes environment variables for <c>${NAME}</c> and <c>${?NAME}</c> in HOCON. Akka.NET resolves these names only within the file,
+/// and lets <c>k = ${?NAME}</c> delete an earlier <c>k = 20</c> if the name is undefined.
 /// </summary>
 internal static class HoconVariables
 {
-    /// <summary>Inserts the variables. Names that the file itself defines are left to the parser.</summary>
+    /// <summary>Substitutes the variables. Names that the file itself defines are left to the parser.</summary>
     /// <param name="hocon">The text, with line feeds as line ends.</param>
     /// <param name="parse">Parses HOCON.</param>
     /// <param name="variable">Returns the value of an environment variable, or null.</param>
-    /// <exception cref="ConfigurationException">A <c>${NAME}</c> stands for nothing.</exception>
+    /// <exception cref="ConfigurationException">A <c>${NAME}</c> is undefined.</exception>
     public static string Insert(string hocon, Func<string, Config> parse, Func<string, string?> variable)
     {
         while (true)
@@ -23,7 +23,7 @@ internal static class HoconVariables
             if (inserted == hocon)
                 return new Scan(hocon, (name, _) => $"${{{name}}}").Result;
 
-            // A setting that was left out may have been what another ${?…} stands for.
+            // Repeat, because another ${?…} may refer to a setting that this pass removed.
             hocon = inserted;
 
             string? ValueOf(string name, bool isOptional) =>
@@ -55,8 +55,8 @@ internal static class HoconVariables
     }
 
     /// <summary>
-    /// Copies HOCON without its comments, and replaces every substitution. One that stands for nothing takes its whole setting along, if the setting has no
-    /// other value. It also refuses what follows the last closing brace, which Akka.NET ignores.
+    /// Copies HOCON without its comments, and replaces every substitution. If an undefined substitution is the only value of a setting, the
+    /// whole setting is removed. Rejects text after the final closing brace, which Akka.NET would ignore.
     /// </summary>
     private sealed class Scan
     {
@@ -70,7 +70,7 @@ internal static class HoconVariables
         private int? _end;
 
         /// <param name="text">The HOCON.</param>
-        /// <param name="valueOf">Returns the HOCON that replaces a name, or null for nothing. Also learns whether nothing is allowed.</param>
+        /// <param name="valueOf">Takes a name and whether it is optional. Returns the replacement HOCON, or null if the name is undefined.</param>
         public Scan(string text, Func<string, bool, string?> valueOf)
         {
             _text = text;
@@ -134,7 +134,6 @@ internal static class HoconVariables
             _result.Append(value ?? "\"\"");
         }
 
-        /// <summary>Whether nothing more belongs to the value.</summary>
         private bool IsLast()
         {
             var rest = _text.AsSpan(_at).TrimStart(" \t");

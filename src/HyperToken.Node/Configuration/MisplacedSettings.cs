@@ -6,8 +6,8 @@ using HyperToken.Relay.Clients;
 namespace HyperToken.Node.Configuration;
 
 /// <summary>
-/// Finds settings at the top level of a configuration file that belong into <c>hypertoken { }</c>, and misspelt names of sections. They would do nothing.
-/// Other names are left alone: they may belong to Akka.NET or to another program, or stand for values that the file uses.
+/// Finds top-level settings that belong in <c>hypertoken { }</c>, and misspelt section names. Both would have no effect. Other names are
+/// ignored: they may belong to Akka.NET or another program, or define values for substitutions.
 /// </summary>
 internal static class MisplacedSettings
 {
@@ -15,7 +15,7 @@ internal static class MisplacedSettings
     private static readonly string[] Sections = [Root, "akka"];
     private static readonly HoconObject[] Known = [SectionOf(HyperTokenSettings.DefaultConfig), SectionOf(ClientSettings.DefaultConfig)];
 
-    /// <summary>Returns the first such setting as it stands in the file, and where it belongs; null if there is none.</summary>
+    /// <summary>Returns the actual and the correct path of the first misplaced setting; null if there is none.</summary>
     public static (string Found, string Place)? Find(Config file)
     {
         var used = file.Substitutions?.Select(substitution => substitution.Path).ToArray() ?? [];
@@ -37,7 +37,7 @@ internal static class MisplacedSettings
         if (Array.Find(Sections, section => IsNearly(name, section)) is { } misspelt)
             return misspelt;
 
-        // A section of the same name may be another program's. One with the same settings is ours.
+        // Another program may use the same section name. Treat the section as ours only if it contains one of our settings.
         if (value.GetObject() is { } section)
             return Known.Any(known => known.Items.GetValueOrDefault(name)?.GetObject() is { } own && own.Items.Keys.Intersect(section.Items.Keys).Any()) ? $"{Root}.{name}" : null;
 
@@ -55,11 +55,10 @@ internal static class MisplacedSettings
 
     private static HoconObject SectionOf(Config defaults) => defaults.Root.GetObject().Items[Root].GetObject();
 
-    /// <summary>Whether a name is another one with a slip or two: a letter more, less or wrong for every five, in any letter case.</summary>
+    /// <summary>Whether a name is a misspelling of another: about one edit per five letters, ignoring case, hyphens and underscores.</summary>
     private static bool IsNearly(string name, string meant) =>
         Distance(name.Replace("-", "", StringComparison.Ordinal).Replace("_", "", StringComparison.Ordinal).ToLowerInvariant(), meant) <= Math.Max(1, meant.Length / 5);
 
-    /// <summary>The Levenshtein distance.</summary>
     private static int Distance(string one, string other)
     {
         var row = Enumerable.Range(0, other.Length + 1).ToArray();

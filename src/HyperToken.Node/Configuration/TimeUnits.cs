@@ -5,15 +5,15 @@ using HyperToken.Relay.Clients;
 
 namespace HyperToken.Node.Configuration;
 
-/// <summary>Warns of times without a unit while their file or variable is known, and at every log level.</summary>
+/// <summary>Warns about durations without a unit. Unlike the peer's own warning, this one names the file or variable and appears at every log level.</summary>
 internal static class TimeUnits
 {
     private static readonly Lazy<BareTimes> Times = new(() => new(AkkaNumbers.Defaults.Value.WithFallback(ClientSettings.DefaultConfig)));
 
-    /// <summary>Adds the unit to each time that it warns of, so that the peer does not warn again.</summary>
+    /// <summary>Warns about each such duration and adds the unit, so that the peer does not warn again.</summary>
     /// <param name="given">The settings from one source.</param>
     /// <param name="nameOf">Returns the name under which the user knows a setting.</param>
-    /// <param name="error">Gets the warnings.</param>
+    /// <param name="error">Receives the warnings.</param>
     public static void Complete(Config given, Func<string, string> nameOf, TextWriter error)
     {
         if (given.IsEmpty)

@@ -7,15 +7,15 @@ using HyperToken.Node.Reporting;
 
 namespace HyperToken.Node.Health;
 
-/// <summary>The verb <c>health</c>: the health check of a container, whose image has no other program that could ask.</summary>
+/// <summary>The verb <c>health</c>: a container health check. The image contains no other HTTP client.</summary>
 internal static class HealthCommand
 {
     private const string Help = $"""
-        It asks for the page /health. The peer or relay need not have been started with --admin.
+        The command requests /health. The peer or relay does not need --admin for this.
 
         Exit code:
-          0  the peer or relay runs
-          1  it does not, or is still starting; one line on standard error says why
+          0  the peer or relay is running
+          1  it is not running, or is still starting; one line on standard error says why
           2  wrong usage; one line on standard error says what is wrong and how to fix it
 
         Examples:
@@ -30,10 +30,10 @@ internal static class HealthCommand
     {
         var address = new Argument<string?>("ADDRESS:PORT")
         {
-            Description = $"Where the peer or relay listens [default: the environment variable {EndpointOption.Variable}]",
+            Description = $"The --listen address of the peer or relay [default: the environment variable {EndpointOption.Variable}]",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var command = new Command("health", "Asks a peer or relay whether it runs: the health check of a container.");
+        var command = new Command("health", "Checks whether a peer or relay is running. Use it as a container health check.");
         command.Arguments.Add(address);
         command.SetAction((parsed, stop) =>
             RunAsync(Read(parsed.GetValue(address)), parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error, stop));
@@ -62,7 +62,7 @@ internal static class HealthCommand
             UseProxy = false,
             AllowAutoRedirect = false,
 
-            // The certificate is for the name that clients use, not for this address. The question holds no secret, and the answer is no news.
+            // The certificate is for the public host name, not for this address. Neither the request nor the response is sensitive.
             SslOptions = { RemoteCertificateValidationCallback = (_, _, _, _) => true },
         })
         { Timeout = Patience };
@@ -81,7 +81,7 @@ internal static class HealthCommand
         }
     }
 
-    /// <summary>Asks without TLS first, then with it: an image's health check does not know whether its relay has a certificate.</summary>
+    /// <summary>Tries HTTP first, then HTTPS: the image's health check does not know whether the relay has a certificate.</summary>
     private static async Task<HttpResponseMessage> AskAsync(HttpClient http, IPEndPoint listener, CancellationToken stop)
     {
         try

@@ -35,7 +35,7 @@ internal sealed class LogLevelOption
     /// <summary>Adds the option to a verb.</summary>
     public void AddTo(Command command) => command.Options.Add(_option);
 
-    /// <summary>The command line decides, then the configuration file, then the verb's default.</summary>
+    /// <summary>Returns the level from the command line, else from the configuration, else the verb's default.</summary>
     /// <exception cref="HyperTokenConfigurationException">The file names a level that does not exist.</exception>
     public string Read(ParseResult parsed, Config config)
     {
@@ -48,8 +48,8 @@ internal sealed class LogLevelOption
     public Config Apply(ParseResult parsed, Config config) => Apply(Read(parsed, config), config, mayChange: false);
 
     /// <summary>
-    /// Akka.NET has two levels: the first is for those who log, the second for a logger that is no actor, such as ours. Those who log
-    /// read theirs only once, so they have to say everything if the level may change.
+    /// Akka.NET has two levels: <c>loglevel</c> filters at the log source, and <c>stdout-loglevel</c> applies to a logger that is not an
+    /// actor, such as ours. Log sources read their level only once, so they must emit everything if the level may change.
     /// </summary>
     public static Config Apply(string level, Config config, bool mayChange) =>
         ConfigurationFactory.ParseString($"akka {{ loglevel = {(mayChange ? "debug" : level)}, stdout-loglevel = {level} }}").WithFallback(config);

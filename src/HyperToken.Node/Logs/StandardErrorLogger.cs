@@ -5,14 +5,14 @@ using HyperToken.Node.Reporting;
 namespace HyperToken.Node.Logs;
 
 /// <summary>
-/// Writes each log event of the actor system as one line to standard error: time, level, source, message, exception. It is no actor, so nothing
-/// is lost when the actor system stops. Public because the actor system creates it by name.
+/// Writes each log event of the actor system as one line to standard error: time, level, source, message, exception. The logger is not an
+/// actor, so no event is lost when the actor system stops. It is public because the actor system creates it by name.
 /// </summary>
 public sealed class StandardErrorLogger : MinimalLogger
 {
     private static readonly string[] SourceRoots = ["/user/hypertoken/", "/user/", "/system/"];
 
-    /// <summary>Takes the log in place of standard error, with <c>--log-json</c>. It is static because the actor system logs while it is created.</summary>
+    /// <summary>With <c>--log-json</c>, receives the log instead of standard error. Static because the actor system logs during its creation.</summary>
     internal static EventWriter? Events { get; set; }
 
     /// <inheritdoc />
@@ -24,10 +24,9 @@ public sealed class StandardErrorLogger : MinimalLogger
             Console.Error.WriteLine(message is LogEvent logged ? Format(logged) : OnOneLine($"{message}"));
     }
 
-    /// <summary>The line that takes the place of lines that the log has lost.</summary>
+    /// <summary>Formats the notice that replaces dropped log lines.</summary>
     internal static string FormatGap(string gap) => Format(new Warning("log", typeof(StandardErrorLogger), gap));
 
-    /// <summary>The line for one event.</summary>
     internal static string Format(LogEvent logged)
     {
         var cause = logged.Cause is null ? "" : $" | {logged.Cause}";
@@ -42,7 +41,7 @@ public sealed class StandardErrorLogger : MinimalLogger
         _ => "ERROR",
     };
 
-    /// <summary>The message as text. An argument that cannot be written must not crash the actor that logs it.</summary>
+    /// <summary>Formats the message. An argument whose formatting throws must not crash the actor that logs it.</summary>
     private static string MessageOf(LogEvent logged)
     {
         try
@@ -77,7 +76,7 @@ public sealed class StandardErrorLogger : MinimalLogger
         Printable.Of(string.Join(" | ", text.Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)));
 }
 
-/// <summary>A line of the log, among the other events.</summary>
+/// <summary>A log entry in the event output, for <c>--log-json</c>.</summary>
 internal sealed record LogLineEvent(
     string Level, string Source, string Message, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Exception) : ProgramEvent("log")
 {

@@ -12,7 +12,7 @@ namespace HyperToken.Node.MessageLog;
 /// <summary>A message in a log file.</summary>
 /// <param name="At">The time of its arrival.</param>
 /// <param name="From">The id of its publisher.</param>
-/// <param name="Number">Its number, which begins at 1 with each start of the publisher.</param>
+/// <param name="Number">Its sequence number, which restarts at 1 whenever the publisher starts.</param>
 /// <param name="Id">Its id, as handlers and <c>hypertoken subscriptions</c> show it.</param>
 /// <param name="Type">The type of the broadcast.</param>
 /// <param name="Topic">The topic of an object.</param>
@@ -34,7 +34,7 @@ internal sealed record KeptMessageEvent(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Text,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] byte[]? Base64) : ProgramEvent("message")
 {
-    /// <summary>Shows an object as its serializer wrote it. The program does not have the application's types.</summary>
+    /// <summary>Shows an object in its serialized form, because this program does not have the application's types.</summary>
     public static KeptMessageEvent Of(EnvelopeBody message, TopicMessage? published, DateTime at)
     {
         var content = (published?.Content ?? message.Payload).Span;

@@ -14,12 +14,13 @@ internal static class LogCommand
     private const string Variable = "HYPERTOKEN_MESSAGE_LOG";
 
     private const string Help = """
-        Each line has the time of arrival in UTC, the publisher, the message's number, its topic or type, and its content.
-        An object's id follows its number. The command only reads, so the peer may run meanwhile.
+        Each line shows a message's arrival time in UTC, publisher, sequence number, topic or type, and content.
+        For a topic message, the message id follows the sequence number.
+        The command only reads the file, so the peer can keep running.
 
         Exit code:
-          0  all was printed, or --follow was stopped
-          1  damaged rows were left out; standard error names them
+          0  all messages were printed, or --follow was stopped
+          1  damaged rows were skipped; standard error lists them
           2  wrong usage, or the file cannot be read; one line on standard error says how to fix it
 
         Examples:
@@ -30,11 +31,11 @@ internal static class LogCommand
 
     public static Command Create()
     {
-        var file = new Argument<string?>("FILE") { Description = $"The log file; by default {Variable} or the setting hypertoken.log.path", Arity = ArgumentArity.ZeroOrOne };
-        var topic = new Option<string?>("--topic") { Description = "Print only the objects of this topic", HelpName = "TOPIC" };
-        var follow = new Option<bool>("--follow") { Description = "Go on printing new messages until Ctrl-C" };
-        var (since, config, json) = (SinceOption.Create("Leave out older messages"), CommonOptions.Config(), CommonOptions.Json());
-        var command = new Command("log", "Prints the messages that a peer keeps in its log file.") { file, topic, since, follow, config, json };
+        var file = new Argument<string?>("FILE") { Description = $"The log file. Defaults to the environment variable {Variable}, then to the setting hypertoken.log.path", Arity = ArgumentArity.ZeroOrOne };
+        var topic = new Option<string?>("--topic") { Description = "Print only the messages published to this topic", HelpName = "TOPIC" };
+        var follow = new Option<bool>("--follow") { Description = "Keep printing new messages until Ctrl-C" };
+        var (since, config, json) = (SinceOption.Create("Print only the messages that arrived since this time"), CommonOptions.Config(), CommonOptions.Json());
+        var command = new Command("log", "Prints the messages in a peer's log file (see --message-log).") { file, topic, since, follow, config, json };
         file.Validators.Add(result =>
         {
             if (result.GetValue(file) is ['-', ..] mistyped)

@@ -9,8 +9,8 @@ using HyperToken.UserInput;
 
 namespace HyperToken.Node.MessageLog;
 
-/// <summary>Prints the broadcasts of a named subscription, and confirms each when standard output has taken it.</summary>
-/// <param name="name">Its name.</param>
+/// <summary>Prints the broadcasts of a named subscription, and confirms each one after it is written to standard output.</summary>
+/// <param name="name">The name of the subscription.</param>
 /// <param name="since">The value of <c>--since</c>, or null.</param>
 internal sealed class PrintedSubscription(string name, string? since)
 {
@@ -25,7 +25,7 @@ internal sealed class PrintedSubscription(string name, string? since)
 
     private volatile string? _whyWaiting;
 
-    /// <summary>Subscribes until the peer stops. The task ends when the subscription has begun.</summary>
+    /// <summary>Subscribes until the peer stops. The task completes when the subscription has started.</summary>
     /// <param name="peer">The peer.</param>
     /// <param name="output">Standard output.</param>
     /// <param name="eventsOf">Returns the events that a message is printed as.</param>
@@ -41,7 +41,7 @@ internal sealed class PrintedSubscription(string name, string? since)
             if (since is not null && subscriber.HadCursor)
             {
                 output.Report(new PeerWarningEvent(
-                    $"--since has no effect, because subscription '{name}' exists and goes on where it was. To move it, start the peer " +
+                    $"--since has no effect, because subscription '{name}' exists and resumes from its cursor. To move it, start the peer " +
                     $"with --admin and run 'hypertoken subscriptions rewind {SubscriptionTroubles.ToType(name)} TIME'."));
             }
 
@@ -65,7 +65,7 @@ internal sealed class PrintedSubscription(string name, string? since)
                 if (peer.Stopped.IsCancellationRequested)
                     return;
 
-                _whyWaiting = $"Its standard output cannot be written: {failure}. Mend that; no restart is needed.";
+                _whyWaiting = $"Its standard output cannot be written: {failure}. Fix that; no restart is needed.";
                 peer.Extension.Limits.WarnOf(nameof(PrintedSubscription), $"Subscription '{name}' waits, because standard output cannot be written: {failure}.");
                 await Task.Delay(RetryAfter);
             }
@@ -83,7 +83,7 @@ internal sealed record SubscribedEvent(string Name) : ProgramEvent("subscribed")
     public override IEnumerable<string> ToLines() => [$"subscribed as {Name}"];
 }
 
-/// <summary>The subscription has missed broadcasts that no peer keeps any more.</summary>
+/// <summary>The subscription missed broadcasts that no peer retains.</summary>
 /// <param name="From">Their publisher, if that is known.</param>
 /// <param name="Count">Their number, if that is known.</param>
 internal sealed record GapEvent(string? From, long? Count) : ProgramEvent("gap")

@@ -10,11 +10,11 @@ internal sealed class SubscriptionOptions
 {
     private readonly Option<string?> _name = new("--subscription")
     {
-        Description = "Print broadcasts from where the last run with this name has stopped. It keeps its place in --message-log, or with the other nodes of --cluster",
+        Description = "Receive broadcasts through a named subscription, which resumes where the last run with this name stopped. Its cursor is saved in --message-log, or on the other nodes of --cluster",
         HelpName = "NAME",
     };
 
-    private readonly Option<string?> _since = SinceOption.Create("Where --subscription begins the first time, if not now");
+    private readonly Option<string?> _since = SinceOption.Create("Start a new --subscription at this time instead of now");
 
     public SubscriptionOptions()
     {

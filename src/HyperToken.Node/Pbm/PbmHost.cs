@@ -18,12 +18,12 @@ internal static class PbmHost
         false;
 #endif
 
-    /// <summary>Puts the host's address, if there is one, before the settings of a configuration.</summary>
+    /// <summary>Overrides the host's address in a configuration, if an address is given.</summary>
     public static Config Configure(IPEndPoint? endpoint, Config config) => endpoint is null
         ? config
         : ConfigurationFactory.ParseString($$"""petabridge.cmd { host = "{{endpoint.Address}}", port = {{endpoint.Port}} }""").WithFallback(config);
 
-    /// <summary>Starts the host, if there should be one. It ends with the actor system.</summary>
+    /// <summary>Starts the host, if one is configured. It ends with the actor system.</summary>
     /// <exception cref="UsageException">The port is in use by now, for example by <c>--admin</c>.</exception>
     public static void Start(PeerSettings settings, ActorSystem system)
     {
@@ -41,7 +41,7 @@ internal static class PbmHost
 #endif
     }
 
-    /// <summary>Says where the host listens, if there is one, and warns if other machines can reach it.</summary>
+    /// <summary>Reports the host's address, if there is a host, and warns if other machines can reach it.</summary>
     public static void Announce(IPEndPoint? endpoint, EventWriter output)
     {
         if (endpoint is null)
@@ -52,7 +52,7 @@ internal static class PbmHost
             output.Report(new PeerWarningEvent($"anybody who reaches {endpoint} can use pbm's commands without a password; --pbm 127.0.0.1:{endpoint.Port} keeps other machines out."));
     }
 
-    /// <summary>Listens at an address for a moment. The host opens its port in an actor, so its caller learns neither of a failure nor of the port.</summary>
+    /// <summary>Binds the address briefly to test it. The host binds inside an actor, so its caller sees neither a failure nor the chosen port.</summary>
     /// <returns>The address, with a free port instead of 0.</returns>
     /// <exception cref="UsageException">The address cannot be used.</exception>
     public static IPEndPoint Probe(IPEndPoint endpoint)

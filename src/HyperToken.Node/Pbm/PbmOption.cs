@@ -4,7 +4,7 @@ using HyperToken.Node.CommandLine;
 
 namespace HyperToken.Node.Pbm;
 
-/// <summary>The option <c>--pbm</c>. A program that was built without Petabridge.Cmd knows it too, and says how to get one that has it.</summary>
+/// <summary>The option <c>--pbm</c>. A build without Petabridge.Cmd also recognises the option, and explains how to build with it.</summary>
 internal sealed class PbmOption
 {
     private const string HowToBuild = "In a clone of the repository, run 'dotnet publish src/HyperToken.Node -o artifacts/pbm -p:PetabridgeCmd=true', "
@@ -12,8 +12,8 @@ internal sealed class PbmOption
 
     private readonly Option<string?> _option = new("--pbm")
     {
-        Description = "Address at which to answer pbm (Petabridge.Cmd), as in 127.0.0.1:9110. "
-            + (PbmHost.IsBuiltIn ? "pbm asks nobody for a password" : "Not in this build: it needs -p:PetabridgeCmd=true"),
+        Description = "Address to listen on for pbm (Petabridge.Cmd), such as 127.0.0.1:9110. "
+            + (PbmHost.IsBuiltIn ? "pbm has no authentication" : "Not in this build: it requires -p:PetabridgeCmd=true"),
         HelpName = "ADDRESS:PORT",
     };
 

@@ -10,11 +10,11 @@ namespace HyperToken.Node.Peer;
 /// <summary>Broadcasts the lines of standard input.</summary>
 internal sealed class LineSender(HyperTokenPeer peer, EventWriter output)
 {
-    /// <summary>Short lines do not wait for each other, so that those of one read leave as one pack.</summary>
+    /// <summary>Short lines are broadcast concurrently, so that the lines of one read are sent as one pack.</summary>
     private const int MaxOpen = 64;
     private const int ShortLine = 1 << 10;
 
-    /// <summary>How long a stopping peer goes on with the lines that a pipe has taken already.</summary>
+    /// <summary>How long a stopping peer keeps broadcasting lines that were already written to the pipe.</summary>
     private static readonly TimeSpan LastLines = TimeSpan.FromSeconds(3);
 
     private readonly Queue<Task> _open = [];
@@ -25,7 +25,7 @@ internal sealed class LineSender(HyperTokenPeer peer, EventWriter output)
         using var late = CancellationTokenSource.CreateLinkedTokenSource(peer.Stopped);
         await using var stopping = stop.Register(() => late.CancelAfter(LastLines));
 
-        // The writer of a pipe takes its lines for sent, so read them all. The pipe ends by itself after the stop.
+        // The writer of a pipe considers its lines sent, so read them all. The pipe closes itself on shutdown.
         var pipe = InputPipe.Open(stop);
         var lines = new LineReader(pipe ?? StandardStreams.OpenInput(), peer.Extension.Settings.Peer.Broadcast.MaxPayloadBytes);
         var unsent = 0;

@@ -18,8 +18,8 @@ internal sealed class NetworkOptions
     /// <summary>Explains the exit codes of these verbs.</summary>
     public const string ExitCodes = """
         Exit code:
-          0  it was stopped, or told to leave
-          1  it crashed, or its cluster has downed it; the log says why
+          0  the process was stopped, or an operator made it leave the network
+          1  the process crashed, or its Akka cluster downed it; the log says why
           2  wrong usage, a port in use or an unusable file; one line on standard error says what is wrong and how to fix it
         """;
 
@@ -30,18 +30,18 @@ internal sealed class NetworkOptions
     private readonly JoinOptions _join = new();
     private readonly Option<string?> _advertise = new("--advertise")
     {
-        Description = $"The address at which other peers reach this one, if it is not that of --listen: behind a proxy, in a container [default: the environment variable {AdvertiseVariable}]",
+        Description = $"Address at which other peers reach this peer, if it differs from --listen, for example behind a proxy or in a container [default: the environment variable {AdvertiseVariable}]",
         HelpName = "URL",
         DefaultValueFactory = static _ => Environment.GetEnvironmentVariable(AdvertiseVariable) is { Length: > 0 } given ? given : null,
     };
 
     private readonly Option<string?> _key = new("--key")
     {
-        Description = "File that keeps the peer's key, and with it the peer's id; created if it does not exist. Without it, the peer has a new id after each start",
+        Description = "File with the peer's private key, which determines its id; created if it does not exist. Without this option, the peer gets a new id at each start",
         HelpName = "FILE",
     };
 
-    private readonly StoreOption _claims = StoreOption.Claims("Needs --key");
+    private readonly StoreOption _claims = StoreOption.Claims("Requires --key");
     private readonly StoreOption _messageLog = StoreOption.MessageLog();
     private readonly Option<string?> _name = new("--name")
     {
@@ -49,17 +49,17 @@ internal sealed class NetworkOptions
         HelpName = "NAME",
     };
 
-    private readonly Option<string?> _secret = CommonOptions.Secret(". Without it, anybody who reaches this peer can");
+    private readonly Option<string?> _secret = CommonOptions.Secret(". Without a secret, anyone who can reach this peer can join");
     private readonly Option<string?> _config = CommonOptions.Config();
     private readonly Option<bool> _json = CommonOptions.Json();
-    private readonly Option<bool> _logJson = new("--log-json") { Description = "Like --json, and the log goes there too, as events named log, instead of to standard error" };
+    private readonly Option<bool> _logJson = new("--log-json") { Description = "Like --json, but also write log messages to standard output, as events named 'log', instead of to standard error" };
     private readonly LogLevelOption _logLevel;
     private readonly AdminOptions _admin = new();
     private readonly PbmOption _pbm = new();
     private readonly ClusterOptions _cluster = new();
 
     /// <param name="listen">The description of <c>--listen</c>.</param>
-    /// <param name="defaultListen">Its default.</param>
+    /// <param name="defaultListen">The default of <c>--listen</c>.</param>
     /// <param name="defaultLogLevel">The default of <c>--log-level</c>.</param>
     public NetworkOptions(string listen, string defaultListen, string defaultLogLevel)
     {
@@ -67,7 +67,7 @@ internal sealed class NetworkOptions
         _logLevel = new LogLevelOption(defaultLogLevel);
     }
 
-    /// <summary>Adds the options to a verb, and the verb's own options among them.</summary>
+    /// <summary>Adds the shared options and the verb's own options to a verb.</summary>
     public void AddTo(Command command, params Option[] particular)
     {
         command.Options.Add(_listen);
@@ -92,7 +92,7 @@ internal sealed class NetworkOptions
         });
     }
 
-    /// <summary>Refuses addresses for a leaf, which has none, and a leaf that knows nobody to join through.</summary>
+    /// <summary>Rejects options that do not apply to a leaf, and requires a bootstrap peer.</summary>
     public void ValidateLeaf(CommandResult result)
     {
         if (result.GetResult(_listen) is { Implicit: false } || result.GetResult(_advertise) is { Implicit: false })
@@ -107,7 +107,7 @@ internal sealed class NetworkOptions
 
     public string? ConfigPath(ParseResult parsed) => parsed.GetValue(_config);
 
-    /// <summary>Takes standard output for the events, and with <c>--log-json</c> for the log.</summary>
+    /// <summary>Reserves standard output for the events, and with <c>--log-json</c> for the log.</summary>
     public EventWriter OpenOutput(ParseResult parsed)
     {
         var output = EventWriter.QueueStandardOutput(parsed.GetValue(_json) || parsed.GetValue(_logJson));
@@ -117,16 +117,16 @@ internal sealed class NetworkOptions
         return output;
     }
 
-    /// <summary>Puts the settings of these options before those of a configuration.</summary>
+    /// <summary>Overrides a configuration with the settings from these options.</summary>
     /// <exception cref="UsageException">The file of the secret cannot be read.</exception>
     public Config Configure(ParseResult parsed, Config config) =>
         ConfigurationFactory.ParseString(
             _cluster.ToSettings(parsed, config) + _claims.ToSetting(parsed) + _messageLog.ToSetting(parsed) + SecretFile.ToNetworkSecret(parsed.GetValue(_secret)))
             .WithFallback(config);
 
-    /// <summary>The checked options.</summary>
+    /// <summary>The validated options.</summary>
     /// <param name="parsed">The command line.</param>
-    /// <param name="compose">Reads the configuration without logging from its files, and checks it.</param>
+    /// <param name="compose">Reads and validates the configuration, without the log level option.</param>
     public PeerSettings Read(ParseResult parsed, Func<Config> compose)
     {
         var config = compose();

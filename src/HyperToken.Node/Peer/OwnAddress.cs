@@ -5,12 +5,12 @@ using System.Net.Sockets;
 namespace HyperToken.Node.Peer;
 
 /// <summary>
-/// The address of this machine, for peers that listen at all addresses and have to tell the others one. A container usually has exactly one, and it
-/// is new after each start, so nobody could write it into the command.
+/// Finds the address that a peer advertises when it listens on all interfaces. A container usually has exactly one address, which changes
+/// at each start and therefore cannot be given on the command line.
 /// </summary>
 internal static class OwnAddress
 {
-    /// <summary>The only IPv4 address that other machines may reach; null if there is none, or if it would be a guess.</summary>
+    /// <summary>The only IPv4 address that other machines may reach; null if there are none or several.</summary>
     public static IPAddress? Only() => OnlyOf(All());
 
     /// <inheritdoc cref="Only"/>
@@ -23,7 +23,7 @@ internal static class OwnAddress
         }
         catch (NetworkInformationException)
         {
-            // A sandbox may forbid the question, as systemd does without AF_NETLINK. The operator is then asked for --advertise.
+            // A sandbox may forbid listing interfaces, as systemd does without AF_NETLINK. The operator is then asked for --advertise.
             return null;
         }
     }

@@ -9,7 +9,7 @@ using HyperToken.Peers;
 
 namespace HyperToken.Node.Peer;
 
-/// <summary>The peer runs. Others can connect to it, unless it is a leaf: a leaf has no address.</summary>
+/// <summary>The peer is running. Other peers can connect to it, unless it is a leaf, which has no address.</summary>
 internal sealed record PeerReadyEvent(
     string Engine, string Id, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Address) : ProgramEvent("ready")
 {
@@ -79,7 +79,7 @@ internal sealed record PeerLinkEvent(
 }
 
 /// <summary>Two claims for the same key contradict each other.</summary>
-/// <param name="Key">The SHA-256 of what the claims are about.</param>
+/// <param name="Key">The SHA-256 hash of the claimed key.</param>
 /// <param name="Claims">The two claims.</param>
 internal sealed record ContradictionEvent(string Key, IReadOnlyList<ContradictoryClaim> Claims) : ProgramEvent("contradiction")
 {

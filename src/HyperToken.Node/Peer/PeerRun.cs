@@ -20,10 +20,10 @@ internal sealed class PeerRun
     private readonly PrintedSubscription? _subscription;
     private readonly EventWriter _output;
 
-    /// <param name="settings">The checked options.</param>
+    /// <param name="settings">The validated options.</param>
     /// <param name="isLeaf">Whether the peer does not listen.</param>
     /// <param name="files">The files to send.</param>
-    /// <param name="folder">Keeps the files of others; null: they are not saved.</param>
+    /// <param name="folder">Stores received files; null if they are not saved.</param>
     /// <param name="subscription">Prints the broadcasts; null: they are printed as they arrive.</param>
     /// <param name="output">Standard output.</param>
     public PeerRun(PeerSettings settings, bool isLeaf, IReadOnlyList<FileToSend> files, FileFolder? folder, PrintedSubscription? subscription, EventWriter output)
@@ -99,7 +99,7 @@ internal sealed class PeerRun
         }
     }
 
-    /// <summary>A subscription also has the peer's own broadcasts, which it does not print. The log keeps no hops.</summary>
+    /// <summary>A subscription also delivers the peer's own broadcasts, which are not printed. The log does not record hop counts.</summary>
     private ProgramEvent[] EventsOf(Confirmable<EnvelopeBody> received, HyperTokenPeer peer) =>
         received.Message.Origin == peer.Id ? []
         : IsFile(received.Message) ? Save(received.Message)

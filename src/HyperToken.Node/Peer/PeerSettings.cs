@@ -5,7 +5,7 @@ using HyperToken.Seeds;
 
 namespace HyperToken.Node.Peer;
 
-/// <summary>The checked options of <c>hypertoken peer</c>.</summary>
+/// <summary>The validated options of <c>hypertoken peer</c>.</summary>
 internal sealed record PeerSettings
 {
     /// <summary>The address to listen at; port 0 picks a free one.</summary>
@@ -14,19 +14,19 @@ internal sealed record PeerSettings
     /// <summary>The bootstrap peers, through which to join.</summary>
     public required SeedOptions Seeds { get; init; }
 
-    /// <summary>The address that others are told; null for that of <see cref="Listen"/>.</summary>
+    /// <summary>The address advertised to other peers; null for that of <see cref="Listen"/>.</summary>
     public string? Advertise { get; init; }
 
     /// <summary>The file that keeps the peer's key; null for a new key.</summary>
     public string? KeyPath { get; init; }
 
-    /// <summary>The name of this process for people.</summary>
+    /// <summary>The display name of this process.</summary>
     public required string Name { get; init; }
 
     /// <summary>The admin endpoint; null for none.</summary>
     public AdminSettings? Admin { get; init; }
 
-    /// <summary>The address at which to answer pbm; null for none.</summary>
+    /// <summary>The address to listen on for pbm; null for none.</summary>
     public IPEndPoint? Pbm { get; init; }
 
     /// <summary>Whether the peer is a node of an Akka cluster.</summary>

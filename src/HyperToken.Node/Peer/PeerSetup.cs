@@ -16,7 +16,7 @@ using HyperToken.Seeds;
 
 namespace HyperToken.Node.Peer;
 
-/// <summary>Prepares what a peer of <c>peer</c> or <c>relay</c> needs. A port or file that cannot be used counts as wrong usage.</summary>
+/// <summary>The startup and shutdown steps that <c>peer</c> and <c>relay</c> share. An unusable port or file is a usage error.</summary>
 internal static class PeerSetup
 {
     public const string ClaimsNeedKey = "--claims needs --key FILE: a peer keeps the claims that are closest to its id, so it must have the same id after a restart.";
@@ -24,19 +24,19 @@ internal static class PeerSetup
     private static readonly TimeSpan ClusterLeaveLimit = TimeSpan.FromSeconds(15);
 
     /// <summary>Starts the peer.</summary>
-    /// <exception cref="UsageException">It should keep claims in a file, but would not find them after a restart.</exception>
+    /// <exception cref="UsageException">A claims file is configured without a key file.</exception>
     public static async Task<HyperTokenPeer> StartAsync(PeerSettings settings, ActorSystem system, PeerOptions options)
     {
         if (settings.KeyPath is null && options.Address is not null && system.HyperToken().Settings.ClaimsFile is not null)
             throw new UsageException(ClaimsNeedKey);
 
         if (settings.IsInCluster && Cluster.Get(system) is var cluster && cluster.Settings.SeedNodes.All(cluster.SelfAddress.Equals))
-            system.Log.Warning("This node knows no other, so after a restart it begins a second cluster. Give every node the same --cluster-seed options: this node first, then one or two others.");
+            system.Log.Warning("This node knows no other seed node, so after a restart it begins a second cluster. Give every node the same --cluster-seed options: this node first, then one or two others.");
 
         var peer = await (settings.IsInCluster ? ClusterPeer.StartPeerAsync(system, options) : system.HyperToken().StartPeerAsync(options));
         _ = IdleCollector.RunAsync(peer.Stopped);
 
-        // The port answers /ready before the peer begins to join.
+        // The listener already serves /ready, so mark the peer as not ready until it has tried to join.
         if (settings.IsInCluster || settings.Seeds is { Sources.Count: > 0 } or { ContactsPath: not null })
             peer.Obstacle = SeedKeeper.NotTriedYet;
 
@@ -46,7 +46,7 @@ internal static class PeerSetup
     /// <summary>The address at which others connect to a peer. It leaves out the part after a #, which only members of the same cluster need.</summary>
     public static string AddressOf(HyperTokenPeer peer) => peer.Contact.Address.Split('#')[0];
 
-    /// <summary>Lets the peer leave its network, if it still runs.</summary>
+    /// <summary>Leaves the network gracefully, if the peer is still running.</summary>
     public static async Task LeaveAsync(HyperTokenPeer peer)
     {
         try
@@ -60,7 +60,7 @@ internal static class PeerSetup
         }
     }
 
-    /// <summary>Leaves the cluster, if there is one: the others would wait for this node otherwise.</summary>
+    /// <summary>Leaves the cluster, if there is one. Otherwise the other nodes would wait for this node.</summary>
     public static async Task StopAsync(PeerSettings settings, ActorSystem system)
     {
         if (settings.IsInCluster)
@@ -73,7 +73,7 @@ internal static class PeerSetup
 
     /// <summary>Reads a key from its file, or generates one.</summary>
     /// <param name="path">The file, which is created if it does not exist; null for a new key.</param>
-    /// <param name="warn">Is told if other users may read the file and this one cannot prevent it.</param>
+    /// <param name="warn">Called if other users can read the file and its permissions cannot be restricted.</param>
     public static KeyPair OpenKeys(string? path, Action<string> warn)
     {
         try
@@ -90,7 +90,6 @@ internal static class PeerSetup
         }
     }
 
-    /// <summary>Starts to listen.</summary>
     public static async Task<TListener> ListenAsync<TListener>(PeerSettings settings, Func<IPEndPoint, Task<TListener>> listen)
     {
         try
@@ -103,8 +102,8 @@ internal static class PeerSetup
         }
     }
 
-    /// <summary>The address that others are told.</summary>
-    /// <param name="settings">Wins, if it names one.</param>
+    /// <summary>The address advertised to other peers.</summary>
+    /// <param name="settings">The options. An explicit advertised address takes precedence.</param>
     /// <param name="listener">Where the peer listens.</param>
     /// <param name="scheme">How others connect: ws or wss.</param>
     public static string AdvertisedAddress(PeerSettings settings, IPEndPoint listener, string scheme)
@@ -114,12 +113,12 @@ internal static class PeerSetup
     }
 
     /// <summary>
-    /// Warns that anybody who reaches a peer can join, and that a peer which listens at all addresses has told the others none that they can connect to.
+    /// Warns if anyone can join the network, or if the peer listens on all interfaces and has no reachable address to advertise.
     /// </summary>
     public static void WarnOfListening(PeerSettings settings, HyperTokenSettings network, EventWriter output)
     {
         if (network.NetworkSecret is null && network.AllowedPeers.Count == 0 && !IPAddress.IsLoopback(settings.Listen.Address))
-            output.Report(new PeerWarningEvent($"anybody who reaches {settings.Listen} can join this network, hear everything and speak; --secret-file keeps others out."));
+            output.Report(new PeerWarningEvent($"anybody who reaches {settings.Listen} can join this network, read all broadcasts and publish; --secret-file keeps others out."));
 
         if (settings.Advertise is null && IsEverywhere(settings.Listen.Address) && OwnAddress.Only() is null)
             output.Report(new PeerWarningEvent($"other machines cannot connect to {settings.Listen.Address}; use --advertise to name the address at which they reach this one."));
@@ -139,7 +138,7 @@ internal static class PeerSetup
         }
     }
 
-    /// <summary>Starts to answer the status questions of other peers, and opens the admin endpoint if there should be one.</summary>
+    /// <summary>Starts responding to the status requests of other peers, and opens the admin endpoint if one is configured.</summary>
     public static async Task<AdminServer?> OpenAdminAsync(PeerSettings settings, HyperTokenPeer peer, Reloader reloader, params IReadOnlyList<IInspectionQuery> more)
     {
         var status = await NetworkStatus.StartAsync(peer, settings.Name);
@@ -155,7 +154,7 @@ internal static class PeerSetup
         }
     }
 
-    /// <summary>Says why a peer or relay has stopped without a signal; null if an operator told it to leave, as pbm can.</summary>
+    /// <summary>Returns why a peer or relay stopped without a signal; null if an operator made it leave, for example through pbm.</summary>
     public static string? FailureOf(ActorSystem system, HyperTokenPeer peer) => CoordinatedShutdown.Get(system).ShutdownReason switch
     {
         CoordinatedShutdown.ClusterLeavingReason => null,

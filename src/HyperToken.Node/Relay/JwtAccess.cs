@@ -8,8 +8,8 @@ using Microsoft.IdentityModel.Tokens;
 namespace HyperToken.Node.Relay;
 
 /// <summary>
-/// Lets clients do what their JWTs say. <c>sub</c> names the user and <c>rooms</c> the rooms that it may enter. <c>publish</c> and
-/// <c>write</c> narrow down where it may do that. A star stands for every room, and for the lobby.
+/// Authenticates and authorizes clients by their JWTs. <c>sub</c> names the user, and <c>rooms</c> lists the rooms that the user may enter.
+/// <c>publish</c> and <c>write</c> restrict these actions to some rooms. <c>*</c> matches every room and the lobby.
 /// </summary>
 internal sealed class JwtAccess(string keyFile, string? issuer, string? audience)
 {
@@ -22,14 +22,14 @@ internal sealed class JwtAccess(string keyFile, string? issuer, string? audience
     /// <summary>Identifies the keys that were read last.</summary>
     public string Thumbprints { get; private set; } = "";
 
-    /// <summary>Reads the keys, and returns settings that check clients with them.</summary>
+    /// <summary>Reads the keys, and returns settings that authenticate clients with them.</summary>
     /// <exception cref="UsageException">The file cannot be used, or the settings have a token already.</exception>
     public ClientSettings ApplyTo(ClientSettings settings)
     {
         if (settings.ClientToken is not null)
         {
             throw new UsageException(
-                $"{JwtKeyFile.Option} and a client token exclude each other, because a client brings only one token.");
+                $"{JwtKeyFile.Option} and a client token exclude each other, because a client presents only one token.");
         }
 
         var keys = JwtKeyFile.Read(keyFile);
@@ -51,7 +51,7 @@ internal sealed class JwtAccess(string keyFile, string? issuer, string? audience
         if (await Handler.ValidateTokenAsync(text, rules) is not { IsValid: true, SecurityToken: JsonWebToken token })
             return null;
 
-        // An empty list leaves no claim, but must not count as a missing one. Without ICU, .NET does not normalize names.
+        // An empty list yields no claim, but must not be treated as a missing list. Without ICU, .NET does not normalize names.
         IEnumerable<Claim> RoomsFor(string right) => token.Claims
             .Where(claim => claim.Type == (token.TryGetPayloadValue<object>(right, out _) ? right : Enter))
             .Select(claim => new Claim(right, ENSNormalize.NF.NFC(claim.Value)));

@@ -9,17 +9,17 @@ using Microsoft.IdentityModel.Tokens;
 
 namespace HyperToken.Node.Relay;
 
-/// <summary>Reads the keys that check JWTs: public keys in PEM, or secrets for HS256, one on each line.</summary>
+/// <summary>Reads the keys that validate JWTs: public keys in PEM, or HS256 secrets, one per line.</summary>
 internal static class JwtKeyFile
 {
     public const string Option = "--jwt-key-file";
 
-    /// <summary>RFC 7518 asks for a secret as long as the hash.</summary>
+    /// <summary>RFC 7518 requires a secret at least as long as the hash.</summary>
     private const int MinSecretLength = 32;
 
     private const string PemMark = "-----";
 
-    /// <summary>Parts of a JWK, of a key in XML, and of the address of a key.</summary>
+    /// <summary>Substrings that identify a JWK, an XML key or the URL of a key.</summary>
     private static readonly string[] PublicMarks = ["\"kty\"", "<RSAKeyValue>", "https://", "http://"];
 
     /// <exception cref="UsageException">The file cannot be used.</exception>
@@ -50,7 +50,7 @@ internal static class JwtKeyFile
         CheckComments(at, text.Length);
         return keys;
 
-        // PEM allows any text between keys, so a damaged key or a secret would be skipped in silence.
+        // PEM allows any text between keys, so a damaged key or a secret would be skipped silently.
         void CheckComments(int from, int to)
         {
             foreach (var line in text[from..to].Split('\n'))
@@ -91,7 +91,7 @@ internal static class JwtKeyFile
 
     private static List<SecurityKey> ReadSecrets(string path, string text)
     {
-        // Anybody could sign JWTs with a secret that is public.
+        // A public key must not be used as a secret: anyone could forge JWTs with it.
         if (PublicMarks.Any(mark => text.Contains(mark, StringComparison.Ordinal)) || text.Split('\n').Append(text).Any(IsBareKey))
         {
             throw new UsageException($"{Option} {path} seems to have a public key or its address. "

@@ -2,23 +2,23 @@ using System.CommandLine;
 
 namespace HyperToken.Node.Relay;
 
-/// <summary>The options with which <c>relay</c> takes JWTs from clients.</summary>
+/// <summary>The options of <c>relay</c> for JWT authentication.</summary>
 internal sealed class JwtOptions
 {
     private readonly Option<string?> _keyFile = new(JwtKeyFile.Option)
     {
-        Description = "Clients must bring a JWT that names their user and rooms. The file has public keys in PEM, or secrets for HS256, "
-            + "one on each line",
+        Description = "Require clients to present a JWT that names their user and rooms. The file contains public keys in PEM, "
+            + "or HS256 secrets, one per line",
         HelpName = "FILE",
     };
 
-    private readonly Option<string?> _issuer = new("--jwt-issuer") { Description = "The 'iss' that JWTs must have", HelpName = "TEXT" };
-    private readonly Option<string?> _audience = new("--jwt-audience") { Description = "The 'aud' that JWTs must have", HelpName = "TEXT" };
+    private readonly Option<string?> _issuer = new("--jwt-issuer") { Description = "Required issuer ('iss') of client JWTs", HelpName = "TEXT" };
+    private readonly Option<string?> _audience = new("--jwt-audience") { Description = "Required audience ('aud') of client JWTs", HelpName = "TEXT" };
 
     public Option[] All => [_keyFile, _issuer, _audience];
 
     /// <returns>Null if clients need no JWT.</returns>
-    /// <exception cref="UsageException">The options do not fit together.</exception>
+    /// <exception cref="UsageException">An issuer or audience is given without a key file.</exception>
     public JwtAccess? Read(ParseResult parsed)
     {
         var (issuer, audience) = (parsed.GetValue(_issuer), parsed.GetValue(_audience));

@@ -20,10 +20,10 @@ internal sealed class RelayCommand
     /// <summary>Relays run all the time, so they are supernodes; peers without an address attach to them.</summary>
     private static readonly Config Defaults = ConfigurationFactory.ParseString("hypertoken { strategy = hybrid, supernode.permanent = on }");
 
-    private readonly NetworkOptions _network = new("Where clients connect; other relays and peers do too, at the path /overlay", "127.0.0.1:3000", defaultLogLevel: "info");
+    private readonly NetworkOptions _network = new("Address to listen on for clients. Other relays and peers connect to the same address, at the path /overlay", "127.0.0.1:3000", defaultLogLevel: "info");
     private readonly Option<string?> _rateLimit = new("--rate-limit")
     {
-        Description = "Messages that a client may send per second, or off; the relay disconnects a client that sends more [default: 100, or relay.rate-limit of --config]",
+        Description = "Maximum messages per second from one client, or 'off'. The relay disconnects a client that sends more [default: 100, or relay.rate-limit of --config]",
         HelpName = "N",
     };
 
@@ -37,7 +37,7 @@ internal sealed class RelayCommand
 
     private readonly Option<string?> _clientToken = new("--client-token-file")
     {
-        Description = "File with a token that clients must bring, as in ws://127.0.0.1:3000?token=…, or several, one on each line. Without it, anybody who reaches the relay can connect",
+        Description = "File with the accepted client tokens, one per line. A client must present one, as in ws://127.0.0.1:3000?token=…. Without a token or JWT keys, clients are not authenticated",
         HelpName = "FILE",
     };
 
@@ -49,7 +49,7 @@ internal sealed class RelayCommand
 
     private readonly Option<string?> _roomFolder = new("--room-folder")
     {
-        Description = "Folder in which the state of rooms survives a restart, if pages have asked to keep it",
+        Description = "Folder in which room state persists across restarts, for rooms whose clients request it",
         HelpName = "FOLDER",
     };
 
@@ -62,7 +62,7 @@ internal sealed class RelayCommand
     public static Command Create()
     {
         var relay = new RelayCommand();
-        var command = new Command("relay", "Runs a relay for HyperToken clients such as browsers. Relays that join each other act as one.");
+        var command = new Command("relay", "Runs a relay for HyperToken clients such as browsers. Relays that join each other act as one relay.");
         relay._rateLimit.Validators.Add(result =>
         {
             var text = result.GetValue(relay._rateLimit);
@@ -108,7 +108,7 @@ internal sealed class RelayCommand
         }
     }
 
-    /// <summary>Reads the configuration, and refuses wrong settings before anything runs with them.</summary>
+    /// <summary>Reads the configuration, and rejects invalid settings before anything runs with them.</summary>
     private Config Compose(ParseResult parsed)
     {
         var others = _network.Configure(parsed, UpSettings.Compose(_network.ConfigPath(parsed), strategy: null, links: null, k: null, alpha: null, ttl: null))

@@ -3,7 +3,7 @@ using HyperToken.Node.Peer;
 
 namespace HyperToken.Node.Relay;
 
-/// <summary>What the help of <c>relay</c> says below its options.</summary>
+/// <summary>The help text below the options of <c>relay</c>.</summary>
 internal static class RelayHelp
 {
     public const string Text = $"""
@@ -11,9 +11,11 @@ internal static class RelayHelp
 
         {EnvironmentOptions.Help}
 
-        Clients connect as they do to HyperToken's original relay: new PeerConnection("ws://127.0.0.1:3000"). Clients of all joined relays see and reach each other. GET /health tells how many there are.
+        Clients connect as they do to HyperToken's original relay: new PeerConnection("ws://127.0.0.1:3000").
+        The clients of all joined relays can see and reach each other.
+        GET /health returns the number of clients.
 
-        The relay runs until Ctrl-C, SIGTERM or SIGHUP, then tells its clients and leaves the network in order.
+        The relay runs until Ctrl-C, SIGTERM or SIGHUP, then notifies its clients and leaves the network gracefully.
 
         {NetworkOptions.ExitCodes}
 
@@ -21,7 +23,7 @@ internal static class RelayHelp
           A first relay, and a second one that joins it:
             hypertoken relay
             hypertoken relay --listen 127.0.0.1:3001 --join ws://127.0.0.1:3000
-          A relay that other machines reach, and that keeps its id:
+          A relay that is reachable from other machines and has a stable id:
             hypertoken relay --key relay.key --listen 0.0.0.0:3000 \
               --advertise ws://relay1.example:3000/overlay
           With TLS, for clients that connect to wss://127.0.0.1:3000:

@@ -72,7 +72,7 @@ internal sealed class RelayRun
     private Reloader ReloaderOf(RelayServer server, HyperTokenPeer peer, ClientRelay relay) =>
         new(_settings.Peer, peer, config => Reload(server, relay, config), _output) { Jwt = _settings.Jwt };
 
-    /// <summary>A file that was read while it was being written must not open the relay.</summary>
+    /// <summary>Applies new settings. A half-written file must not switch off the relay's token or origin checks.</summary>
     private void Reload(RelayServer server, ClientRelay relay, Config config)
     {
         var (running, read) = (relay.Memory.Settings, ClientSettings.Create(config));
@@ -91,7 +91,7 @@ internal sealed class RelayRun
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // Somebody stopped the program, or the relay has crashed.
+            // The program is shutting down, or the relay has crashed.
         }
     }
 

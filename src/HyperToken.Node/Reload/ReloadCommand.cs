@@ -7,19 +7,23 @@ using HyperToken.Node.Reporting;
 
 namespace HyperToken.Node.Reload;
 
-/// <summary>The verb <c>reload</c>: has a running peer or relay read its settings again.</summary>
+/// <summary>The verb <c>reload</c>: reloads the settings of a running peer or relay.</summary>
 internal static class ReloadCommand
 {
     private const string Help = """
-        The process reads the files of --config and of its secrets and tokens again. If anything in them is wrong, nothing changes.
+        The process rereads its --config file and its secret and token files. If any of them is invalid, nothing changes.
 
-        These take effect at once: network-secret, allowed-peers, the admin token, akka.loglevel, everything in listener, and these in relay: client-token, allowed-origins, max-clients, max-clients-per-address, rate-limit, queue, stall-limit, keep-alive, ice. Links with a secret that is gone are closed. Clients stay connected, and keep the limits with which they came.
+        These settings take effect immediately:
+          network-secret, allowed-peers, listener.*, akka.loglevel, the admin token
+          in relay: client-token, allowed-origins, max-clients, max-clients-per-address, rate-limit, queue, stall-limit, keep-alive, ice
 
-        Every other change is listed as needing a restart. Options and environment variables still win over the file.
+        Links that use a removed secret are closed. Clients stay connected, and keep the limits that applied when they connected.
+
+        Every other change is listed as needing a restart. Options and environment variables still override the file.
 
         Exit code:
-          0  the settings were read
-          1  the process did not answer, or has refused them; one line on standard error says why
+          0  the settings were reloaded
+          1  the process did not respond, or rejected the settings; one line on standard error says why
           2  wrong usage; one line on standard error says what is wrong and how to fix it
 
         Examples:
@@ -31,7 +35,7 @@ internal static class ReloadCommand
     public static Command Create()
     {
         var (ask, url) = (new AskOptions(), AskOptions.Url());
-        var command = new Command("reload", "Has a running peer or relay read its secrets, tokens, limits and log level again.");
+        var command = new Command("reload", "Reloads the secrets, tokens, limits and log level of a running peer or relay.");
         command.Arguments.Add(url);
         ask.AddWithoutWatchTo(command);
         command.SetAction(async (parsed, cancellation) =>

@@ -12,10 +12,10 @@ using HyperToken.Relay.Clients;
 
 namespace HyperToken.Node.Reload;
 
-/// <summary>Reads the settings of a running peer or relay again, and applies those that can change. It checks all of them before it applies any.</summary>
+/// <summary>Reloads the settings of a running peer or relay. Validates all settings first, then applies those that can change at run time.</summary>
 /// <param name="started">The settings with which the process has started.</param>
 /// <param name="peer">Its peer.</param>
-/// <param name="applyLimits">Gives its server the limits of a configuration, or throws and changes nothing.</param>
+/// <param name="applyLimits">Applies the limits in a configuration to the server, or throws and changes nothing.</param>
 /// <param name="output">Standard output.</param>
 internal sealed class Reloader(PeerSettings started, HyperTokenPeer peer, Action<Config> applyLimits, EventWriter output) : IAdminCommand
 {
@@ -34,13 +34,13 @@ internal sealed class Reloader(PeerSettings started, HyperTokenPeer peer, Action
 
     public string Does => "reads the settings again";
 
-    /// <summary>The endpoint through which it is called.</summary>
+    /// <summary>The admin endpoint that serves this command.</summary>
     public AdminServer? Admin { get; set; }
 
-    /// <summary>The keys for JWTs that a relay reads again with its limits.</summary>
+    /// <summary>A relay's JWT keys, which are reloaded together with its limits.</summary>
     public JwtAccess? Jwt { get; init; }
 
-    /// <remarks>On another thread, so that the endpoint can give up on a file that does not answer.</remarks>
+    /// <remarks>Runs on another thread, so that the endpoint can time out if reading a file blocks.</remarks>
     public Task<object> AnswerAsync(string argument, CancellationToken stop) => Task.Run<object>(Reload, stop);
 
     private ReloadedEvent Reload()
@@ -66,7 +66,7 @@ internal sealed class Reloader(PeerSettings started, HyperTokenPeer peer, Action
         var values = ValuesOf(read);
         var changed = values.Keys.Union(_inEffect.Keys).Where(name => values.GetValueOrDefault(name) != _inEffect.GetValueOrDefault(name)).Order(StringComparer.Ordinal).ToArray();
 
-        // A peer decides at its start whom it lets read its log, by whether its network is open to everybody.
+        // Switching between an open and a private network needs a restart: the peer decides at startup who may read its log.
         var keepsPrivacy = IsPrivate(network) == IsPrivate(peer.Settings);
         var applied = changed.Where(name => IsReloadable(name) && (keepsPrivacy || name is not (Secret or AllowedPeers))).ToArray();
         var jwtKeys = Jwt?.Thumbprints;
@@ -103,7 +103,7 @@ internal sealed class Reloader(PeerSettings started, HyperTokenPeer peer, Action
                 Add(layer.Root?.GetObject()?.Items ?? [], "");
         }
 
-        // It only repeats the level.
+        // This setting only duplicates the log level.
         values.Remove("akka.stdout-loglevel");
         return values;
 
@@ -120,7 +120,7 @@ internal sealed class Reloader(PeerSettings started, HyperTokenPeer peer, Action
     }
 }
 
-/// <summary>The process has read its settings again. It names those that differ, never their values.</summary>
+/// <summary>The process has reloaded its settings. The event lists the names of changed settings, never their values.</summary>
 internal sealed record ReloadedEvent(IReadOnlyList<string> Applied, IReadOnlyList<string> NeedRestart) : ProgramEvent("reloaded")
 {
     public override IEnumerable<string> ToLines()

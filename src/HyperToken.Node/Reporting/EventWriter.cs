@@ -8,13 +8,12 @@ internal sealed class EventWriter(TextWriter output, bool isJson) : IDisposable
 {
     private readonly Lock _lock = new();
 
-    /// <summary>Whether programs read the events, and not people.</summary>
     public bool IsJson => isJson;
 
     /// <summary>Writes to standard output, and waits while its reader is busy.</summary>
     public static EventWriter OpenStandardOutput(bool isJson) => Reserve(StandardStreams.OpenOutput(), isJson);
 
-    /// <summary>Writes to standard output, and never waits. A warning takes the place of events that had to be dropped.</summary>
+    /// <summary>Writes to standard output without blocking. A warning replaces events that had to be dropped.</summary>
     public static EventWriter QueueStandardOutput(bool isJson) =>
         Reserve(StandardStreams.QueueOutput(gap => LinesOf(new PeerWarningEvent($"{gap}."), isJson).Single()), isJson);
 
@@ -35,7 +34,7 @@ internal sealed class EventWriter(TextWriter output, bool isJson) : IDisposable
 
     public void Dispose() => output.Dispose();
 
-    /// <summary>Takes standard output for events alone: whatever else writes to the console goes to standard error from now on.</summary>
+    /// <summary>Reserves standard output for events, and redirects all other console output to standard error.</summary>
     private static EventWriter Reserve(TextWriter output, bool isJson)
     {
         StandardStreams.QueueError();

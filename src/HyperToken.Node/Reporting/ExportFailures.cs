@@ -5,7 +5,7 @@ using Akka.Event;
 
 namespace HyperToken.Node.Reporting;
 
-/// <summary>Logs why a collector gets nothing, at most once a minute. The exporter of OpenTelemetry tells only its event source.</summary>
+/// <summary>Logs export failures, at most once a minute. The OpenTelemetry exporter reports them only to its event source.</summary>
 internal sealed class ExportFailures(ILoggingAdapter log) : EventListener
 {
     private const string Exporter = "OpenTelemetry-Exporter-OpenTelemetryProtocol";

@@ -2,13 +2,13 @@ using System.Globalization;
 
 namespace HyperToken.Node.Reporting;
 
-/// <summary>Writes figures for people.</summary>
+/// <summary>Formats numbers for display.</summary>
 internal static class Figure
 {
-    /// <summary>Stands for a figure that there is nothing to measure for.</summary>
+    /// <summary>The placeholder for a value that has not been measured.</summary>
     public const string None = "–";
 
-    /// <summary>A figure that is 0 only while nothing has been measured.</summary>
+    /// <summary>Formats a value for which 0 means "not measured".</summary>
     public static string Of(double value, string format) => value == 0 ? None : value.ToString(format, CultureInfo.InvariantCulture);
 
     /// <summary>A number of things, as in <c>1 peer</c> and <c>2 peers</c>.</summary>
@@ -24,7 +24,7 @@ internal static class Figure
         _ => string.Create(CultureInfo.InvariantCulture, $"{bytes / 1_000_000_000} GB"),
     };
 
-    /// <summary>A share of 0 to 1, rounded down so that less than all never reads as all. Shares such as 0.57 are not quite exact.</summary>
+    /// <summary>Formats a fraction as a percentage, rounded down so that less than 1 never shows as 100 %. The epsilon compensates for floating-point error in values such as 0.57.</summary>
     public static string Percent(double share) =>
         string.Create(CultureInfo.InvariantCulture, $"{Math.Floor((share * 10_000) + 1e-6) / 100:0.##} %");
 }

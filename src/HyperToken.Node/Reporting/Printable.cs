@@ -1,6 +1,6 @@
 namespace HyperToken.Node.Reporting;
 
-/// <summary>Keeps text that others wrote from controlling the terminal.</summary>
+/// <summary>Prevents untrusted text from injecting terminal control sequences.</summary>
 internal static class Printable
 {
     /// <summary>The text with a dot for every control character.</summary>

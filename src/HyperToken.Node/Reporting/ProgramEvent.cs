@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace HyperToken.Node.Reporting;
 
-/// <summary>Something the program reports on standard output. With <c>--json</c> it is one object on one line, its name first and the time last.</summary>
+/// <summary>An event that the program reports on standard output. With <c>--json</c>, it is one object on one line, with the name first and the time last.</summary>
 /// <param name="Event">The name.</param>
 internal abstract record ProgramEvent([property: JsonPropertyOrder(-1)] string Event)
 {
@@ -13,7 +13,7 @@ internal abstract record ProgramEvent([property: JsonPropertyOrder(-1)] string E
     [JsonPropertyOrder(1)]
     public string Time => Timestamp.Of(DateTime.UtcNow);
 
-    /// <summary>The event as text for people, in one or more lines.</summary>
+    /// <summary>The event as one or more lines of human-readable text.</summary>
     public abstract IEnumerable<string> ToLines();
 
     /// <summary>The event as one line of JSON.</summary>

@@ -8,22 +8,22 @@ using OpenTelemetry.Trace;
 
 namespace HyperToken.Node.Reporting;
 
-/// <summary>Sends the metrics and traces of a peer to a collector, if the usual variables of OpenTelemetry name one.</summary>
+/// <summary>Exports a peer's metrics and traces, if the standard OpenTelemetry environment variables name a collector.</summary>
 internal sealed class Telemetry : IAsyncDisposable
 {
     private const string RuntimeMeter = "System.Runtime";
 
-    /// <summary>Traces one broadcast of a hundred, unless the operator chooses another share.</summary>
+    /// <summary>Samples 1 % of the broadcasts, unless the operator configures a sampler.</summary>
     private const double DefaultShare = 0.01;
 
-    /// <summary>How long the process waits at its end for a collector. Supervisors kill a process that takes ten seconds to stop.</summary>
+    /// <summary>How long shutdown waits for the collector. Supervisors kill a process that takes ten seconds to stop.</summary>
     private static readonly TimeSpan LastExport = TimeSpan.FromSeconds(3);
 
     private readonly IDisposable[] _running;
 
     private Telemetry(params IDisposable[] running) => _running = running;
 
-    /// <summary>Starts to send, if there is a collector.</summary>
+    /// <summary>Starts exporting, if a collector is configured.</summary>
     /// <param name="peer">The peer.</param>
     /// <param name="name">The name of this process.</param>
     public static async Task<Telemetry> StartAsync(HyperTokenPeer peer, string name)
@@ -42,7 +42,7 @@ internal sealed class Telemetry : IAsyncDisposable
         var figures = await PeerMetrics.StartAsync(peer);
         var services = Configure(name, variables.HasSampler).BuildServiceProvider();
 
-        // A provider starts to send when it is first asked for.
+        // A provider starts exporting when it is first resolved.
         if (variables.SendsMetrics)
             services.GetRequiredService<MeterProvider>();
         if (variables.SendsTraces)
@@ -51,7 +51,7 @@ internal sealed class Telemetry : IAsyncDisposable
         return new Telemetry(services, figures, failures);
     }
 
-    /// <summary>Sends what is left. Call it after the peer has left its network: a collector may hang.</summary>
+    /// <summary>Flushes pending telemetry. Call this after the peer has left its network, because a collector may hang.</summary>
     public async ValueTask DisposeAsync()
     {
         try
@@ -66,7 +66,7 @@ internal sealed class Telemetry : IAsyncDisposable
 
     private static IServiceCollection Configure(string name, bool hasSampler)
     {
-        // The operator's variables win over our description of the service.
+        // The operator's variables override our description of the service.
         var sdk = new Builder(new ServiceCollection())
             .ConfigureResource(resource => resource.AddService("hypertoken", serviceVersion: Engine.Version, serviceInstanceId: name).AddEnvironmentVariableDetector())
             .WithMetrics(metrics => metrics.AddMeter(PeerMetrics.MeterName, RuntimeMeter))
@@ -74,7 +74,7 @@ internal sealed class Telemetry : IAsyncDisposable
         if (!hasSampler)
             sdk.WithTracing(traces => traces.SetSampler(new TraceIdRatioBasedSampler(DefaultShare)));
 
-        // Unlike AddOtlpExporter, this also reads the variables for metrics alone and for traces alone.
+        // Unlike AddOtlpExporter, this also reads the variables specific to metrics or traces.
         return sdk.UseOtlpExporter().Services;
     }
 

@@ -1,6 +1,6 @@
 namespace HyperToken.Node.Reporting;
 
-/// <summary>Reads the variables of OpenTelemetry that its library ignores, and corrects those that it would misread without a word.</summary>
+/// <summary>Reads the OpenTelemetry variables that the SDK ignores, and corrects those that it would silently misread.</summary>
 internal sealed class TelemetryVariables
 {
     private const string Otlp = "OTEL_EXPORTER_OTLP_";
@@ -18,7 +18,7 @@ internal sealed class TelemetryVariables
         SendsMetrics = IsExported("METRICS") && (CheckEndpoint($"{Otlp}METRICS_ENDPOINT") ?? isCommonUsable);
         SendsTraces = IsExported("TRACES") && (CheckEndpoint($"{Otlp}TRACES_ENDPOINT") ?? isCommonUsable);
 
-        // The parent of every span is its message, which always counts as sampled. So the sampler for spans without a parent has to decide.
+        // The parent of every span is its message, which always counts as sampled. So use the root sampler, not a parent-based one.
         if (Value(Sampler) is { } sampler)
             Corrected[Sampler] = sampler.Replace("parentbased_", "", StringComparison.OrdinalIgnoreCase);
     }

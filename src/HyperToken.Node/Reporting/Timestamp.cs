@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace HyperToken.Node.Reporting;
 
-/// <summary>Writes times in UTC as ISO 8601 has them: <c>2026-01-31T08:15:00.123Z</c>.</summary>
+/// <summary>Formats UTC times in ISO 8601: <c>2026-01-31T08:15:00.123Z</c>.</summary>
 internal static class Timestamp
 {
     /// <param name="utc">A time in UTC.</param>

@@ -6,23 +6,23 @@ internal static class WrappedText
     /// <summary>Longer lines are hard to read, however wide the terminal is.</summary>
     private const int MaxWidth = 120;
 
-    /// <summary>A pipe has no width; most terminals show at least so many characters.</summary>
+    /// <summary>A pipe has no width; most terminals show at least this many characters.</summary>
     private const int PipeWidth = 80;
 
     /// <summary>How many characters a line of standard output holds.</summary>
     public static int Width => Console.IsOutputRedirected ? PipeWidth : Math.Clamp(Console.WindowWidth, PipeWidth / 2, MaxWidth);
 
-    /// <summary>Writes each line of a text, broken where it is too long.</summary>
+    /// <summary>Writes a text, wrapping the lines that are too long.</summary>
     public static void Write(TextWriter output, string text)
     {
         foreach (var line in text.ReplaceLineEndings("\n").Split('\n').SelectMany(line => Wrap(line, Width)))
             output.WriteLine(line);
     }
 
-    /// <summary>The line, or the lines it is broken into.</summary>
+    /// <summary>Wraps one line.</summary>
     /// <param name="line">The line.</param>
-    /// <param name="width">How many characters a line holds. Only a longer word makes it longer.</param>
-    /// <param name="hanging">How much further than the first line the others are indented when there is no second column.</param>
+    /// <param name="width">The maximum line length. Only a single longer word can exceed it.</param>
+    /// <param name="hanging">The extra indent of continuation lines, if there is no second column.</param>
     public static IEnumerable<string> Wrap(string line, int width, int hanging = 0)
     {
         var start = line.Length - line.TrimStart().Length;
@@ -37,7 +37,7 @@ internal static class WrappedText
         yield return line;
     }
 
-    /// <summary>Where two spaces or more end the first column, the second one begins.</summary>
+    /// <summary>Returns the start of the second column, which follows two or more spaces.</summary>
     private static int? SecondColumn(string line, int start)
     {
         var gap = line.IndexOf("  ", start, StringComparison.Ordinal);

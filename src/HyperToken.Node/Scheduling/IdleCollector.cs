@@ -1,17 +1,17 @@
 namespace HyperToken.Node.Scheduling;
 
 /// <summary>
-/// Gives memory back to the system while the process is idle. The runtime collects only when a program allocates, so a quiet process
-/// would keep for ever what its last large messages took.
+/// Returns memory to the operating system while the process is idle. The runtime collects garbage only when the program allocates, so an
+/// idle process would hold the memory of its last large messages forever.
 /// </summary>
 internal sealed class IdleCollector
 {
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(10);
 
-    /// <summary>A process that allocates less between two looks is idle, and nobody notices the pause.</summary>
+    /// <summary>A process that allocates less than this between two checks is idle, so a GC pause does no harm.</summary>
     private const long IdleBytes = 4 << 20;
 
-    /// <summary>Kept messages expire later, so it collects again after 2, 4, 8 … looks, and at last once in three hours.</summary>
+    /// <summary>Retained messages expire later, so collect again after 2, 4, 8 … checks, backing off to about once in three hours.</summary>
     private const int MaxWait = 1024;
 
     private long _allocated;
@@ -29,7 +29,7 @@ internal sealed class IdleCollector
         }
     }
 
-    /// <summary>Says at each look whether to collect.</summary>
+    /// <summary>Returns whether to collect now. Call it once per check.</summary>
     public bool IsDue(long totalAllocated)
     {
         var isIdle = totalAllocated - _allocated < IdleBytes;

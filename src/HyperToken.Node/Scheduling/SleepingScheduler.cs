@@ -7,8 +7,8 @@ using Akka.Event;
 namespace HyperToken.Node.Scheduling;
 
 /// <summary>
-/// Runs the timers of the program's actor system, and sleeps until the next one is due. Akka.NET's scheduler wakes two threads at every tick,
-/// also when nothing is due. Here too, timers fire only at ticks, so that many share one wake-up.
+/// Runs the timers of the program's actor system, and sleeps until the next timer is due. Akka.NET's scheduler wakes two threads at every
+/// tick, even when nothing is due. Timers still fire only at ticks, so that many timers share one wake-up.
 /// </summary>
 /// <remarks>Named in <see cref="Configuration.ActorSystemConfig"/>, and created by Akka.NET.</remarks>
 internal sealed class SleepingScheduler : SchedulerBase, IDisposable
@@ -39,7 +39,7 @@ internal sealed class SleepingScheduler : SchedulerBase, IDisposable
 
     protected override DateTimeOffset TimeNow => DateTimeOffset.UtcNow;
 
-    /// <summary>Runs the remaining jobs once, as Akka.NET's scheduler does, so that nobody waits for a timeout that never comes.</summary>
+    /// <summary>Runs the remaining jobs once, as Akka.NET's scheduler does, so that no caller waits for a time-out that never fires.</summary>
     public void Dispose()
     {
         lock (_gate)

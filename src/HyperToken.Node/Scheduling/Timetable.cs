@@ -15,13 +15,13 @@ internal sealed class Timetable(TimeSpan tick)
     private long _added;
     private int _sweepAt = MinSweptJobs;
 
-    /// <summary>How many jobs it holds, including cancelled ones.</summary>
+    /// <summary>The number of jobs, including cancelled ones.</summary>
     public int Count => _jobs.Count;
 
     /// <summary>When the first job is due; <see cref="TimeSpan.MaxValue"/> if there is none.</summary>
     public TimeSpan NextDeadline => _jobs.TryPeek(out _, out var place) ? TimeSpan.FromTicks(place.Deadline) : TimeSpan.MaxValue;
 
-    /// <summary>The jobs that still wait, in their order.</summary>
+    /// <summary>The pending jobs, in the order in which they are due.</summary>
     public IEnumerable<Job> Remaining => _jobs.UnorderedItems.OrderBy(item => item.Priority).Select(item => item.Element).Where(job => !job.IsCancelled);
 
     public void Add(Job job, TimeSpan now, TimeSpan delay)

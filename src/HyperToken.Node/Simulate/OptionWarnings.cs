@@ -12,12 +12,12 @@ internal static partial class OptionWarnings
 {
     private static readonly SimulationOptions Defaults = new();
 
-    /// <summary>Names the options that are set, and change none of the runs.</summary>
+    /// <summary>Warns about options that are set but affect none of the runs.</summary>
     public static IEnumerable<string> OfIdleOptions(IReadOnlyList<PlannedRun> runs) => SimulationSettings.All
         .Where(setting => runs.All(run => WhyIdle(setting, run.Options) is not null) && runs.Any(run => setting.Get(run.Options) != setting.Get(Defaults)))
         .Select(setting => $"{setting.OptionName} changes nothing here: {WhyIdle(setting, runs[0].Options)}.");
 
-    /// <summary>Explains the lists that look like one number, such as <c>1,500</c> or <c>2,5</c>.</summary>
+    /// <summary>Warns about lists that look like one number, such as <c>1,500</c> or <c>2,5</c>.</summary>
     public static IEnumerable<string> OfCommas(IEnumerable<KeyValuePair<SimulationSetting, string>> given)
     {
         // Random seeds are often listed, and which one is used does not matter.
@@ -28,7 +28,7 @@ internal static partial class OptionWarnings
         }
     }
 
-    /// <summary>Names the times without a unit that are too short to be meant as milliseconds.</summary>
+    /// <summary>Warns about durations without a unit that are too short to be meant as milliseconds.</summary>
     public static IEnumerable<string> OfMilliseconds(IEnumerable<KeyValuePair<SimulationSetting, string>> given) =>
         from one in given
         let plausible = LeastPlausibleMs(one.Key)

@@ -3,7 +3,7 @@ namespace HyperToken.Node.Simulate;
 /// <summary>How results are printed.</summary>
 internal enum OutputFormat
 {
-    /// <summary>Tables for people.</summary>
+    /// <summary>Human-readable tables.</summary>
     Tables = 0,
 
     /// <summary>A JSON array.</summary>

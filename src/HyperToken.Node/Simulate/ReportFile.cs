@@ -2,8 +2,8 @@ namespace HyperToken.Node.Simulate;
 
 /// <summary>The file of <c>--report</c>.</summary>
 /// <param name="Folder">Its folder.</param>
-/// <param name="Name">Its name there.</param>
-/// <param name="Command">The command line, as a shell would need it.</param>
+/// <param name="Name">The file name.</param>
+/// <param name="Command">The command line, quoted for a shell.</param>
 internal sealed record ReportFile(ResultFolder Folder, string Name, string Command)
 {
     /// <exception cref="UsageException">The path names no file.</exception>

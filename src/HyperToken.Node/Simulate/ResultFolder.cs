@@ -6,7 +6,7 @@ namespace HyperToken.Node.Simulate;
 internal sealed class ResultFolder(string path, string option)
 {
     /// <summary>Checks that the folder can be written to, before the runs start.</summary>
-    /// <exception cref="UsageException">It cannot be written to.</exception>
+    /// <exception cref="UsageException">The folder is not writable.</exception>
     public void Prepare()
     {
         try
@@ -23,7 +23,7 @@ internal sealed class ResultFolder(string path, string option)
     }
 
     /// <returns>The path of the file written.</returns>
-    /// <exception cref="IOException">It cannot be written.</exception>
+    /// <exception cref="IOException">The file cannot be written.</exception>
     /// <exception cref="UnauthorizedAccessException">Writing it is not allowed.</exception>
     public string Write(string name, byte[] content)
     {

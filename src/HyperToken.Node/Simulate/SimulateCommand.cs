@@ -19,19 +19,19 @@ internal sealed class SimulateCommand
 
     private readonly Option<string?> _scenario = new("--scenario")
     {
-        Description = "Runs described in a JSON file, or a built-in scenario; the command line takes precedence",
+        Description = "Run a scenario: a JSON file, or the name of a built-in scenario. Command-line options take precedence",
         HelpName = "FILE|NAME",
     };
 
     private readonly Option<string?> _plot = new("--plot")
     {
-        Description = "Draw connections, messages, latency and delivery as SVG and PDF files in this folder",
+        Description = "Write plots of connections, messages, latency and delivery to this folder, as SVG and PDF",
         HelpName = "DIR",
     };
 
     private readonly Option<string?> _report = new("--report")
     {
-        Description = "Write one web page with the question, the tables, the plots and this command",
+        Description = "Write a single-page HTML report with the options, the tables, the plots and this command line",
         HelpName = "FILE.html",
     };
 
@@ -39,10 +39,10 @@ internal sealed class SimulateCommand
     private readonly Option<bool> _decimalComma = new("--decimal-comma") { Description = "With --csv: write 80,987 for 80.987, and semicolons between the values, as spreadsheets in much of Europe expect" };
     private readonly Option<bool> _json = new("--json") { Description = "Write a JSON array to standard output, and nothing else" };
 
-    private readonly Option<int?> _seeds = NumberOption.Of("--seeds", "Make every run with so many random seeds: --seed and those after it", 1, 10_000);
+    private readonly Option<int?> _seeds = NumberOption.Of("--seeds", "Repeat every run with N consecutive random seeds, starting at --seed", 1, 10_000);
 
     private readonly Option<int?> _search = NumberOption.Of(
-        "--search", "Search for faults instead: run N random scenarios and check that the protocol keeps its promises in each", 1, SearchSettings.MaxSeeds);
+        "--search", "Search for protocol faults: run N random scenarios and check the protocol's invariants in each", 1, SearchSettings.MaxSeeds);
 
     private SimulateCommand(SimulationRunner? simulator, FaultSearcher searcher) => (_simulator, _searcher) = (simulator, searcher);
 
@@ -52,7 +52,7 @@ internal sealed class SimulateCommand
     {
         var simulate = new SimulateCommand(simulator, searcher);
         var command = new Command(
-            "simulate", "Runs networks of up to 10,000,000 peers in virtual time, with the protocol's own code, and measures them.");
+            "simulate", "Simulates and measures networks of up to 10,000,000 peers, running the real protocol code in virtual time.");
         foreach (var option in simulate._settings.Select(setting => setting.Value).Concat(simulate.OutputOptions).Append(simulate._search))
             command.Options.Add(option);
 
@@ -112,7 +112,7 @@ internal sealed class SimulateCommand
         return parsed.GetValue(_report) is { } report ? settings with { Report = ReportFile.Of(report, parsed.Tokens.Select(token => token.Value)) } : settings;
     }
 
-    /// <summary>Writes out the random seeds that were only counted.</summary>
+    /// <summary>Expands <c>--seeds N</c> into a list of values for <c>--seed</c>.</summary>
     private static IEnumerable<KeyValuePair<SimulationSetting, string>> WithSeeds(IReadOnlyList<KeyValuePair<SimulationSetting, string>> given, int? count)
     {
         if (count is null)
@@ -136,7 +136,7 @@ internal sealed class SimulateCommand
         }
     }
 
-    /// <summary>The setting itself reads the text, as it does in scenario files. A flag needs no value.</summary>
+    /// <summary>The setting parses the text itself, as it does for scenario files. A flag needs no value.</summary>
     private static Option<string?> OptionOf(SimulationSetting setting) => new(setting.OptionName)
     {
         Description = setting.Description,

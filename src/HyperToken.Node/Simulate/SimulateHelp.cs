@@ -6,7 +6,7 @@ using HyperToken.Simulation.Scenarios;
 
 namespace HyperToken.Node.Simulate;
 
-/// <summary>The help of <c>simulate</c>. It has too many options for one list, so they are grouped by what they are about.</summary>
+/// <summary>The help of <c>simulate</c>. It has too many options for one list, so they are grouped by subject.</summary>
 internal sealed class SimulateHelp(IReadOnlyList<Option> outputOptions, Option search) : SynchronousCommandLineAction
 {
     private const int MeaningColumn = 26;
@@ -26,35 +26,48 @@ internal sealed class SimulateHelp(IReadOnlyList<Option> outputOptions, Option s
         Usage:
           hypertoken simulate [options]
 
-        {{string.Join("\n\n", SimulationSettings.All.GroupBy(setting => setting.Group).Select(group => $"{group.Key}:\n{Rows(group.Select(Row))}"))}}
+        {{string.Join("\n\n", SimulationSettings.All.GroupBy(setting => setting.Group)
+            .Select(group => $"{group.Key}:\n{Rows(group.Select(Row))}"))}}
 
         Input and output:
         {{Rows(outputOptions.Select(Row))}}
 
         Several values:
-          Give an option several values, separated by commas, and every combination makes a run: --crash 0,0.1,0.3 --seeds 5. Tables, CSV and JSON name the values, and plots have them on their horizontal axis, with random seeds averaged. --latency, --partition, --churn and options without a value take lists in scenario files only. Runs use the cores side by side, and those that differ only in what follows the joining share one network.
+          Give options comma-separated values to run every combination: --crash 0,0.1,0.3 --seeds 5.
+          Tables, CSV and JSON list the values. Plots show them on the horizontal axis, averaged over the random seeds.
+          --latency, --partition, --churn and flags accept lists only in scenario files.
+          Runs execute in parallel. Runs that differ only after the join phase share one network.
 
         Fault search:
         {{Rows([Row(search)])}}
 
-          Each random seed, starting with --seed, stands for one scenario of 20 to 400 peers with its own topology, latency, loss, crashes, churn, partitions, link caps and load. When the faults are over and the network has settled, every message that reached a peer must have been delivered exactly once, lookups must find the nearest peer, nothing may be left in flight, and tables, links and lists must have kept their limits.
-          --threads sets how many scenarios run at a time, and --json prints one object; no other option goes with a search. Each finding names the command that replays it. A search of one seed describes its scenario.
+          Each random seed, starting at --seed, generates a scenario of 20 to 400 peers.
+          Scenarios vary in topology, latency, loss, crashes, churn, partitions, link caps and load.
+          After the faults have ended and the network has settled, these must hold:
+            - every message that reached a peer was delivered exactly once
+            - lookups find the nearest peer
+            - nothing is left in flight
+            - tables, links and lists stayed within their limits
+          A search accepts only --seed, --threads (how many scenarios run at a time) and --json (prints one object).
+          Each finding includes the command that replays it. A search of one seed also describes its scenario.
 
         Scenario files:
-          Fields are named like the options (crashWindow is --crash-window) and take the same values. If a value is a list, every combination runs. A file holds one run, an array of runs, or an object:
+          Fields are named like the options (crashWindow is --crash-window) and take the same values.
+          If a value is a list, every combination runs. A file holds one run, an array of runs, or an object:
             { "name": "loss", "defaults": { "peers": [1000, 10000], "latency": "10..100" },
               "runs": [ { "loss": 0.01 }, { "loss": 0.1, "crash": 0.5 } ] }
-          A run may limit its figures, which are named as in --csv. Every limit that is broken is printed:
+          A run can set limits on its results, using the column names of --csv. Every violated limit is printed:
             { "loss": 0.01, "atMost": { "copiesPerPeer": 20 } }
           Built-in scenarios:
             {{string.Join(" ", BuiltInScenarios.Names)}}
 
         Output:
-          Tables, JSON or CSV go to standard output after the last run; progress and errors go to standard error. Ctrl-C ends the current runs early; what has been measured is printed, and unfinished runs are marked.
+          Tables, JSON or CSV go to standard output after the last run; progress and errors go to standard error.
+          Ctrl-C stops the current runs. The results so far are printed, and unfinished runs are marked.
 
         Exit code:
-          0    every run was finished; a search found nothing
-          1    a limit of a scenario was broken, a plot or the report could not be written, or a search found something
+          0    every run finished, or a search found no fault
+          1    a scenario's limit was violated, a plot or the report could not be written, or a search found a fault
           2    wrong usage; one line on standard error says what is wrong and how to fix it
           130  stopped by Ctrl-C
 
@@ -65,23 +78,23 @@ internal sealed class SimulateHelp(IReadOnlyList<Option> outputOptions, Option s
             hypertoken simulate --peers 100,1000,10000 --plot plots
           A full mesh and Kademlia side by side:
             hypertoken simulate --peers 100 --topology naive,kademlia
-          A run that others can repeat:
+          A reproducible run:
             hypertoken simulate --peers 10000 --seed 7 --json
           Half the peers crash when the first broadcast is sent:
             hypertoken simulate --peers 10000 --crash 0.5
-          More and more crashes, as plots:
+          Increasing crash rates, as plots:
             hypertoken simulate --crash 0,0.1,0.3,0.5 --seeds 5 --plot plots
-          The same as a page to send around:
+          Increasing crash rates, as an HTML report:
             hypertoken simulate --crash 0,0.1,0.3,0.5 --report crashes.html
-          Half the peers are cut off from the first second to the sixth:
+          Half the peers are partitioned off for 5 s, starting at 1 s:
             hypertoken simulate --peers 2000 --partition 0.5@1000+5000
-          Lookups while half the table entries are dead:
+          Lookups while half the routing table entries are stale:
             hypertoken simulate --peers 10000 --lookups 1000 --stale 0.5
           Most links are fast, a few are very slow:
             hypertoken simulate --latency lognormal:40,0.5 --loss 0.01
           The benchmark of the original design, with another random seed:
             hypertoken simulate --scenario seed-batch --seed 2
-          20 random scenarios full of faults, and one of them again:
+          A fault search over 20 random scenarios, and a replay of one of them:
             hypertoken simulate --search 20
             hypertoken simulate --search 1 --seed 17
 

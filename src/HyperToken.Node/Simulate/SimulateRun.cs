@@ -9,11 +9,11 @@ using HyperToken.Simulation.Scenarios;
 
 namespace HyperToken.Node.Simulate;
 
-/// <summary>One run of <c>simulate</c>: makes the runs, prints their results, and writes plots and the report.</summary>
+/// <summary>One invocation of <c>simulate</c>: executes the runs, prints their results, and writes plots and the report.</summary>
 internal sealed class SimulateRun(
     SimulateSettings settings, SimulationRunner? simulator, IRunProgress progress, TextWriter output, TextWriter error)
 {
-    /// <summary>Makes all runs, or those before <paramref name="stop"/>, and prints the results.</summary>
+    /// <summary>Executes the runs until all are done or <paramref name="stop"/> is cancelled, and prints the results.</summary>
     /// <returns>An <see cref="ExitCode"/>.</returns>
     /// <exception cref="UsageException">Plots or the report cannot be written.</exception>
     public int Run(CancellationToken stop)
@@ -39,7 +39,7 @@ internal sealed class SimulateRun(
 
     private IReadOnlyList<SimulationOptions> Options => [.. settings.Runs.Select(run => run.Options)];
 
-    /// <summary>Reports which limits of the scenario were broken.</summary>
+    /// <summary>Prints the violated limits of the scenario, and returns true if there are none.</summary>
     private bool IsKept(ExpectationCheck check)
     {
         foreach (var broken in check.Broken)

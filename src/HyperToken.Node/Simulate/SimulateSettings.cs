@@ -4,7 +4,7 @@ using HyperToken.Simulation.Scenarios;
 
 namespace HyperToken.Node.Simulate;
 
-/// <summary>The checked options of <c>hypertoken simulate</c>.</summary>
+/// <summary>The validated options of <c>hypertoken simulate</c>.</summary>
 internal sealed record SimulateSettings
 {
     /// <summary>The runs, in their order.</summary>
@@ -13,7 +13,7 @@ internal sealed record SimulateSettings
     /// <summary>The title of the tables; null for none.</summary>
     public string? Title { get; init; }
 
-    /// <summary>Describes a fault of a scenario that runs nevertheless; null if it has none.</summary>
+    /// <summary>A warning about a non-fatal problem in the scenario file; null if there is none.</summary>
     public string? ScenarioWarning { get; init; }
 
     /// <summary>How results are printed.</summary>
@@ -30,7 +30,7 @@ internal sealed record SimulateSettings
     /// <param name="given">The settings of the command line.</param>
     /// <param name="format">How results are printed.</param>
     /// <param name="plots">The folder for plots; null for no plots.</param>
-    /// <exception cref="UsageException">A value is not allowed, values do not go together, or the scenario is wrong.</exception>
+    /// <exception cref="UsageException">A value or the scenario is invalid, or values conflict.</exception>
     public static SimulateSettings Compose(
         string? scenario, IEnumerable<KeyValuePair<SimulationSetting, string>> given, OutputFormat format, ResultFolder? plots)
     {

@@ -4,7 +4,7 @@ using HyperToken.Links.Channels;
 
 namespace HyperToken.Node.Soak;
 
-/// <summary>Connects the peers of this process. One link in twenty is slow, and breaks within a minute with everything that is under way.</summary>
+/// <summary>Connects the peers of this process. One link in twenty is slow and breaks within a minute, losing all data in flight.</summary>
 internal static class PoorLinks
 {
     private const int OneIn = 20;

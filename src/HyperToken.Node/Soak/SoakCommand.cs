@@ -4,15 +4,19 @@ using HyperToken.Node.CommandLine;
 
 namespace HyperToken.Node.Soak;
 
-/// <summary>The verb <c>soak</c>: finds out whether a network that runs for long goes on growing.</summary>
+/// <summary>The verb <c>soak</c>: checks a long-running network for leaks.</summary>
 internal static class SoakCommand
 {
     private const string Help = """
-        Five lines a second are broadcast. Every five seconds one peer of a hundred crashes, and as many join. One link in twenty is slow, and breaks within a minute. The measurement begins when the peers keep as many messages for repair as they ever will. A figure is flat if it is at most a tenth higher in the last third of the time than in the first.
+        The test broadcasts five messages per second.
+        Every five seconds, 1 % of the peers crash and are replaced.
+        One link in twenty is slow and breaks within a minute.
+        Measurement starts once the number of messages retained for repair is steady.
+        A metric is flat if it is at most 10 % higher in the last third of the run than in the first third.
 
         Exit code:
-          0  every figure stayed flat, and every line reached everybody
-          1  one did not
+          0  every metric stayed flat, and every message reached every peer once
+          1  a metric grew, or a message was lost or delivered twice
           2  wrong usage; one line on standard error says what is wrong and how to fix it
 
         Example:
@@ -22,10 +26,10 @@ internal static class SoakCommand
 
     public static Command Create()
     {
-        var peers = NumberOption.Of("--peers", "Peers in this process", 10, 10_000, 100);
-        var minutes = NumberOption.Of("--minutes", "How long to measure", 1, 100_000, 10);
+        var peers = NumberOption.Of("--peers", "Number of peers to run in this process", 10, 10_000, 100);
+        var minutes = NumberOption.Of("--minutes", "Duration of the measurement, in minutes", 1, 100_000, 10);
         var seed = NumberOption.OfAny("--seed", "Random seed", 1);
-        var command = new Command("soak", "Runs a network in this process for a while, with crashes, joins and poor links, and checks that memory, handles, timers and queues stay flat.");
+        var command = new Command("soak", "Checks for leaks: runs a network in this process with crashes, joins and unreliable links, and verifies that memory, handles, timers and queues do not grow.");
         foreach (var option in (Option[])[peers, minutes, seed])
             command.Options.Add(option);
 

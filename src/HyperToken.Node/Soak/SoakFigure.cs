@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace HyperToken.Node.Soak;
 
-/// <summary>A figure that has to stay flat.</summary>
+/// <summary>A metric that must not grow during a soak test.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="Read">Reads it from a sample.</param>
-/// <param name="Slack">How much higher it may be in any case: small figures go up and down.</param>
+/// <param name="Slack">The absolute growth that is always tolerated, because small values fluctuate.</param>
 internal sealed record SoakFigure(string Name, Func<SoakSample, double> Read, double Slack)
 {
     public static IReadOnlyList<SoakFigure> All { get; } =
@@ -20,7 +20,7 @@ internal sealed record SoakFigure(string Name, Func<SoakSample, double> Read, do
     ];
 }
 
-/// <summary>A figure over the whole run.</summary>
+/// <summary>The values of one metric over the whole run.</summary>
 internal sealed class SoakCourse
 {
     private const double MostGrowth = 1.1;
@@ -30,8 +30,8 @@ internal sealed class SoakCourse
     private readonly double _first;
     private readonly double _last;
 
-    /// <param name="figure">The figure.</param>
-    /// <param name="values">Its values in the order of time, three at least.</param>
+    /// <param name="figure">The metric.</param>
+    /// <param name="values">At least three values, in chronological order.</param>
     public SoakCourse(SoakFigure figure, double[] values)
     {
         (_figure, _values) = (figure, values);
@@ -39,10 +39,10 @@ internal sealed class SoakCourse
         (_first, _last) = (Median(values[..third]), Median(values[^third..]));
     }
 
-    /// <summary>Whether it has not grown from the first third to the last.</summary>
+    /// <summary>Whether the growth from the first third to the last is within the tolerance.</summary>
     public bool IsFlat => _last <= Math.Max(_first * MostGrowth, _first + _figure.Slack);
 
-    /// <summary>The line of the table, with a small plot.</summary>
+    /// <summary>The table row, with a sparkline.</summary>
     public override string ToString()
     {
         var most = Math.Max(_values.Max(), 1);

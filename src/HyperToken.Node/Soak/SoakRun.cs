@@ -15,7 +15,7 @@ internal sealed class SoakRun
     private static readonly TimeSpan SayEvery = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan ChurnEvery = TimeSpan.FromSeconds(5);
 
-    /// <summary>Peers keep messages for so long by default. In short runs they keep them for less, so that their number stops growing in time.</summary>
+    /// <summary>The default repair window. Short runs use a shorter window, so that the number of retained messages levels off early enough.</summary>
     private static readonly TimeSpan LongestWindow = TimeSpan.FromMinutes(2);
 
     private readonly UpSettings _settings;
@@ -29,7 +29,7 @@ internal sealed class SoakRun
     /// <param name="peers">How many peers there are.</param>
     /// <param name="span">How long to measure.</param>
     /// <param name="seed">The random seed.</param>
-    /// <param name="output">Where the result goes.</param>
+    /// <param name="output">Receives the result.</param>
     public SoakRun(int peers, TimeSpan span, ulong seed, TextWriter output)
     {
         _span = span;
@@ -61,7 +61,7 @@ internal sealed class SoakRun
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // The samples until now count.
+            // Report the samples taken so far.
         }
 
         return Report();

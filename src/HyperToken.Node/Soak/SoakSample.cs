@@ -9,8 +9,8 @@ namespace HyperToken.Node.Soak;
 /// <param name="Handles">Open files and sockets.</param>
 /// <param name="Threads">Threads.</param>
 /// <param name="Timers">Timers that have not fired.</param>
-/// <param name="Queued">Frames that wait for links, and messages that wait to be published.</param>
-/// <param name="Unanswered">Lookups that have not ended.</param>
+/// <param name="Queued">Frames queued on links, plus messages queued for publishing.</param>
+/// <param name="Unanswered">Lookups in progress.</param>
 internal sealed record SoakSample(double HeapMiB, double ProcessMiB, int Handles, int Threads, long Timers, long Queued, int Unanswered)
 {
     private const double MiB = 1 << 20;

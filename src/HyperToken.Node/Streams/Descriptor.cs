@@ -5,8 +5,9 @@ using Microsoft.Win32.SafeHandles;
 namespace HyperToken.Node.Streams;
 
 /// <summary>
-/// A standard stream of Linux or macOS. The streams of .NET do not suffice here. Those of <see cref="Console"/> hide that a reader has gone, and share
-/// one lock, so a blocked one blocks the other. A <see cref="FileStream"/> keeps its own position, and so overwrites lines after <c>2&gt;&amp;1</c>.
+/// The file descriptor of a standard stream on Linux or macOS. The .NET streams are unsuitable here. <see cref="Console"/> streams hide a
+/// broken pipe and share one lock, so a blocked stream blocks the other. A <see cref="FileStream"/> keeps its own position, and therefore
+/// overwrites lines after <c>2&gt;&amp;1</c>.
 /// </summary>
 internal sealed class Descriptor(int number)
 {
@@ -38,14 +39,14 @@ internal sealed class Descriptor(int number)
         }
     }
 
-    /// <summary>Waits until <see cref="Read"/> would not block, and returns false if the time ends first.</summary>
+    /// <summary>Waits until <see cref="Read"/> would not block, and returns false on time-out.</summary>
     public bool WaitToRead(TimeSpan limit) => Wait(States.Readable, limit) != States.None;
 
     /// <summary>Waits until the other end is closed, and returns false if the system cannot tell.</summary>
     public bool WaitForClose() => (Wait(States.None, Timeout.InfiniteTimeSpan) & (States.Broken | States.HungUp)) != States.None;
 
     /// <summary>Reads some bytes and returns their number, which is 0 at the end.</summary>
-    /// <exception cref="IOException">It cannot be read.</exception>
+    /// <exception cref="IOException">The read failed.</exception>
     public int Read(Span<byte> bytes)
     {
         nint count;
@@ -55,8 +56,8 @@ internal sealed class Descriptor(int number)
         return (int)count;
     }
 
-    /// <summary>Writes some of the bytes and returns their number, which is 0 if the reader has gone.</summary>
-    /// <exception cref="IOException">It cannot be written.</exception>
+    /// <summary>Writes some of the bytes and returns their number, which is 0 if the reader has closed its end.</summary>
+    /// <exception cref="IOException">The write failed.</exception>
     public int Write(ReadOnlySpan<byte> bytes)
     {
         nint count;
@@ -84,7 +85,7 @@ internal sealed class Descriptor(int number)
         return [.. copies.Where(copy => copy > 2).Select(copy => new Descriptor(copy))];
     }
 
-    /// <summary>Closes this end by putting another file in its place. A free number would go to the next socket.</summary>
+    /// <summary>Closes this end by replacing it with another file. A plain close would free the descriptor number for the next socket.</summary>
     public void ReplaceBy(SafeFileHandle file)
     {
         if (SystemDuplicate((int)file.DangerousGetHandle(), number) < 0)

@@ -1,12 +1,12 @@
 namespace HyperToken.Node.Streams;
 
 /// <summary>
-/// Standard input when another program writes to it. At the stop it takes what the pipe holds and closes it. So the writer gets an error for its next
-/// line, instead of filling a pipe that nobody reads.
+/// Standard input when it is a pipe. On shutdown, this stream drains the pipe and closes it. The writer then gets an error for its next
+/// line, instead of filling a pipe that has no reader.
 /// </summary>
 internal sealed class InputPipe(Descriptor pipe, CancellationToken stop) : OneWayStream
 {
-    /// <summary>How much to take at the stop from a writer that never pauses. A pipe itself usually holds 64 KiB.</summary>
+    /// <summary>Limits how much is drained from a writer that never pauses. A pipe usually holds 64 KiB.</summary>
     private const int MaxRestBytes = 1 << 20;
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(200);
@@ -19,7 +19,7 @@ internal sealed class InputPipe(Descriptor pipe, CancellationToken stop) : OneWa
     public static InputPipe? Open(CancellationToken stop) =>
         OperatingSystem.IsWindows() || !Console.IsInputRedirected || Descriptor.Input.IsFile ? null : new InputPipe(Descriptor.Input, stop);
 
-    /// <exception cref="OperationCanceledException">Everything is read, but the writer had not ended, so its last line may be cut.</exception>
+    /// <exception cref="OperationCanceledException">The pipe is drained, but the writer had not finished, so its last line may be truncated.</exception>
     /// <exception cref="IOException">The pipe cannot be read, or was not empty when it was closed.</exception>
     public override int Read(byte[] buffer, int offset, int count)
     {
@@ -39,7 +39,7 @@ internal sealed class InputPipe(Descriptor pipe, CancellationToken stop) : OneWa
 
     private MemoryStream TakeRestAndClose()
     {
-        // Prepare everything first: what arrives between the last look and the closing is lost, and no system call does both at once.
+        // Prepare everything first: data that arrives between the last poll and the close is lost, and no system call does both.
         using var nothing = File.OpenHandle("/dev/null");
         foreach (var copy in pipe.Copies())
             copy.ReplaceBy(nothing);
@@ -47,7 +47,7 @@ internal sealed class InputPipe(Descriptor pipe, CancellationToken stop) : OneWa
         var rest = new byte[MaxRestBytes];
         var length = 0;
 
-        // One read is not enough: a writer that waits for room fills the pipe again at once.
+        // One read is not enough: a blocked writer refills the pipe immediately.
         while (length < rest.Length && !_hasWriterEnded && pipe.WaitToRead(TimeSpan.Zero))
         {
             var count = pipe.Read(rest.AsSpan(length));

@@ -3,8 +3,8 @@ using System.Text;
 namespace HyperToken.Node.Streams;
 
 /// <summary>
-/// Writes lines on a thread of its own, so that a slow reader or a full disk never holds up an actor. It drops and counts the lines that find no room or
-/// cannot be written, and writes a notice in their place as soon as it can.
+/// Writes lines on a dedicated thread, so that a slow reader or a full disk never blocks an actor. Lines that exceed the capacity or cannot
+/// be written are dropped and counted. A notice replaces them as soon as the output is writable again.
 /// </summary>
 internal sealed class LineQueue
 {
@@ -18,12 +18,12 @@ internal sealed class LineQueue
     private long _lostSinceNotice;
     private string? _reason;
 
-    /// <summary>A full queue stays closed until it is empty. That makes one gap with one notice, instead of one after every line.</summary>
+    /// <summary>A full queue drops all new lines until it is empty. This produces one gap with one notice, instead of a notice after every line.</summary>
     private bool _isFull;
 
-    /// <param name="output">Where the lines go.</param>
-    /// <param name="maxBytes">The queue is full when so many bytes wait behind the line that is being written.</param>
-    /// <param name="notice">Turns a sentence about lost lines into a line of this output.</param>
+    /// <param name="output">The stream to write to.</param>
+    /// <param name="maxBytes">The capacity in bytes, excluding the line that is being written.</param>
+    /// <param name="notice">Formats a notice about dropped lines for this output.</param>
     public LineQueue(OutputStream output, int maxBytes, Func<string, string> notice)
     {
         (_output, _maxBytes, _notice) = (output, maxBytes, notice);
@@ -32,7 +32,7 @@ internal sealed class LineQueue
 
     public Encoding Encoding { get; init; } = Encoding.UTF8;
 
-    /// <summary>Is told the reason when a gap begins. It must not block.</summary>
+    /// <summary>Called with the reason when the queue starts dropping lines. Must not block.</summary>
     public Action<string>? OnGap { get; init; }
 
     /// <summary>Queues a line or drops it, and never waits for the output.</summary>
@@ -49,7 +49,7 @@ internal sealed class LineQueue
         }
     }
 
-    /// <summary>Writes a line that is never dropped, because its caller waits for it before it has the next.</summary>
+    /// <summary>Writes a line regardless of the capacity. The caller awaits each line, which provides back-pressure.</summary>
     /// <returns>Why the line could not be written; null if it was.</returns>
     public Task<string?> WriteAsync(string line)
     {
@@ -60,8 +60,8 @@ internal sealed class LineQueue
         return awaited.Outcome!.Task;
     }
 
-    /// <summary>Waits until all lines are written, or until the reader has taken nothing for some time.</summary>
-    /// <returns>A sentence about all lines that were lost or still wait; null if there are none.</returns>
+    /// <summary>Waits until all lines are written, or until the reader makes no progress within the time-out.</summary>
+    /// <returns>A description of the lines that were dropped or are still queued; null if there are none.</returns>
     public string? Drain(TimeSpan patience)
     {
         lock (_lines)
@@ -114,7 +114,7 @@ internal sealed class LineQueue
         long lost;
         lock (_lines)
         {
-            // The gap of a full queue is behind its lines.
+            // The lines in a full queue precede the gap, so the notice must wait for them.
             lost = _isFull ? 0 : _lostSinceNotice;
         }
 
@@ -140,7 +140,7 @@ internal sealed class LineQueue
 
             if (_isFull && _lines.Count == 0)
             {
-                // The empty entry has the notice written now: the next line may be hours away.
+                // An empty entry triggers the notice now, because the next line may be hours away.
                 _isFull = false;
                 _lines.Enqueue(new Line([]));
             }

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace HyperToken.Node.Streams;
 
-/// <summary>Stands in for a standard stream, and passes on whole lines.</summary>
+/// <summary>Replaces a standard stream, and passes each complete line to a callback.</summary>
 internal sealed class LineWriter(Action<string> write) : TextWriter
 {
     private readonly StringBuilder _begun = new();

@@ -1,10 +1,10 @@
 namespace HyperToken.Node.Streams;
 
-/// <summary>Standard output or standard error. It remembers a failure instead of throwing it at the code that happens to write.</summary>
-/// <param name="write">Writes some of the bytes and returns their number, which is 0 if the reader has gone.</param>
+/// <summary>Standard output or standard error. Records a write failure instead of throwing it to an arbitrary caller.</summary>
+/// <param name="write">Writes some of the bytes and returns their number, which is 0 if the reader has closed its end.</param>
 internal sealed class OutputStream(Func<ReadOnlySpan<byte>, int> write) : OneWayStream
 {
-    /// <summary>Long texts go out in parts, so that <see cref="Written"/> tells a slow reader from one that hangs.</summary>
+    /// <summary>Long texts are written in chunks, so that <see cref="Written"/> distinguishes a slow reader from a stalled one.</summary>
     private const int MaxPart = 4096;
 
     private long _written;
@@ -16,17 +16,17 @@ internal sealed class OutputStream(Func<ReadOnlySpan<byte>, int> write) : OneWay
     /// <summary>The number of bytes written so far.</summary>
     public long Written => Interlocked.Read(ref _written);
 
-    /// <summary>Why the latest write that failed did so; null if none has failed.</summary>
+    /// <summary>The reason for the most recent write failure; null if no write has failed.</summary>
     public string? Failure { get; private set; }
 
     public override void Write(byte[] buffer, int offset, int count) => TryWrite(buffer.AsSpan(offset, count));
 
-    /// <summary>Writes bytes, and returns false after a <see cref="Failure"/>. A reader that has gone is none: it wants no more.</summary>
+    /// <summary>Writes bytes, and returns false on a <see cref="Failure"/>. A pipe that the reader has closed is not a failure.</summary>
     public bool TryWrite(ReadOnlySpan<byte> bytes)
     {
         try
         {
-            // A line that a full disk has cut must not spoil the next one.
+            // Terminate a line that a full disk truncated, so that it does not corrupt the next line.
             if (_isLineCut)
                 WriteAll("\n"u8);
 

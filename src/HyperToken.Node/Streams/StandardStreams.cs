@@ -18,10 +18,10 @@ internal static class StandardStreams
     private static LineQueue? _outputQueue;
     private static LineQueue? _errorQueue;
 
-    /// <summary>Cancelled when the program that reads standard output has gone. Not on Windows.</summary>
+    /// <summary>Cancelled when the reader of standard output closes it. Never cancelled on Windows.</summary>
     public static CancellationToken OutputClosed => Closed.Token;
 
-    /// <summary>Puts these streams behind <see cref="Console"/>. The process calls it first.</summary>
+    /// <summary>Redirects <see cref="Console"/> to these streams. Call this first at startup.</summary>
     public static void Open()
     {
         var encoding = OperatingSystem.IsWindows() ? WindowsConsole.Utf8 : Console.Out.Encoding;
@@ -29,20 +29,20 @@ internal static class StandardStreams
         Console.SetError(new StreamWriter(Error, encoding) { AutoFlush = true });
         AppDomain.CurrentDomain.UnhandledException += (_, _) => Finish();
 
-        // A quiet peer writes nothing, so it would never find out by writing. A terminal that closes sends SIGHUP instead.
+        // An idle peer writes nothing, so it would never notice a broken pipe. A closing terminal sends SIGHUP instead.
         if (Console.IsOutputRedirected && !OperatingSystem.IsWindows())
             new Thread(WatchOutput) { IsBackground = true, Name = "output watch" }.Start();
     }
 
-    /// <summary>Returns standard input in UTF-8, or as it was saved if it is a file or a pipe.</summary>
+    /// <summary>Returns standard input: UTF-8 from a terminal, or the raw bytes of a file or pipe.</summary>
     public static Stream OpenInput() =>
         OperatingSystem.IsWindows() && !Console.IsInputRedirected ? WindowsConsole.OpenInput() : Console.OpenStandardInput();
 
-    /// <summary>Returns standard output in UTF-8, for a verb that waits for its reader.</summary>
+    /// <summary>Returns a blocking UTF-8 writer for standard output.</summary>
     public static TextWriter OpenOutput() => new StreamWriter(Output, new UTF8Encoding(false));
 
-    /// <summary>Returns standard output in UTF-8, for a verb that cannot wait for its reader, because the network does not wait either.</summary>
-    /// <param name="notice">Turns a sentence about lost lines into a line of the output.</param>
+    /// <summary>Returns a non-blocking UTF-8 writer for standard output, for verbs that must keep up with the network.</summary>
+    /// <param name="notice">Formats a notice about dropped lines for the output.</param>
     public static TextWriter QueueOutput(Func<string, string> notice)
     {
         _outputQueue = new LineQueue(Output, MemoryBudgets.OfProcess.Of(MaxOutputBytes), notice)
@@ -57,15 +57,15 @@ internal static class StandardStreams
     /// <remarks>Call <see cref="QueueOutput"/> first.</remarks>
     public static Task<string?> WriteOutputAsync(string line) => _outputQueue!.WriteAsync(line);
 
-    /// <summary>From now on <see cref="Console.Error"/> does not wait for its reader, so actors may log.</summary>
+    /// <summary>Makes <see cref="Console.Error"/> non-blocking, so that actors can log safely.</summary>
     public static void QueueError()
     {
         _errorQueue ??= new LineQueue(Error, MaxErrorBytes, StandardErrorLogger.FormatGap) { Encoding = Console.Error.Encoding };
         Console.SetError(new LineWriter(_errorQueue.Add));
     }
 
-    /// <summary>Writes the lines that still wait. The process calls it last.</summary>
-    /// <returns>False if a file or pipe lacks a part of standard output. A closed terminal misses nothing.</returns>
+    /// <summary>Flushes the queued lines. Call this last before the process exits.</summary>
+    /// <returns>False if output to a file or pipe was lost. Output lost to a closed terminal does not count.</returns>
     public static bool Finish()
     {
         var loss = _outputQueue?.Drain(OutputPatience) ?? Output.Failure;

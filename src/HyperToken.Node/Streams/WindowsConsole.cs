@@ -3,8 +3,8 @@ using System.Text;
 namespace HyperToken.Node.Streams;
 
 /// <summary>
-/// The program reads and writes UTF-8, but the console of Windows takes bytes in its own code page. These streams use its UTF-16 functions
-/// instead. Changing the code page would also change it for the shell, and outlast a crash.
+/// The program reads and writes UTF-8, but the Windows console interprets bytes in its own code page. These streams use the console's
+/// UTF-16 functions instead. Changing the code page would also affect the shell, and would persist after a crash.
 /// </summary>
 internal static class WindowsConsole
 {
@@ -21,7 +21,7 @@ internal static class WindowsConsole
         return AsUtf8(new Keyboard(Console.OpenStandardInput()));
     }
 
-    /// <summary>Returns a stream of UTF-8 over one of UTF-16. It keeps the start of a character until its rest comes.</summary>
+    /// <summary>Wraps a UTF-16 stream as UTF-8. An incomplete character is buffered until its remaining bytes arrive.</summary>
     public static Stream AsUtf8(Stream console) => Encoding.CreateTranscodingStream(console, Encoding.Unicode, Utf8, leaveOpen: true);
 
     /// <summary>With this encoding, .NET opens the console for UTF-16 and leaves its code page alone.</summary>

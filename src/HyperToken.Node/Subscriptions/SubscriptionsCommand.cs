@@ -7,17 +7,17 @@ using HyperToken.Node.Reporting;
 
 namespace HyperToken.Node.Subscriptions;
 
-/// <summary>The verb <c>subscriptions</c>: lists and steers named subscriptions and groups through an admin endpoint.</summary>
+/// <summary>The verb <c>subscriptions</c>: lists and manages named subscriptions and groups through an admin endpoint.</summary>
 internal sealed class SubscriptionsCommand
 {
     private readonly Argument<string[]> _words = new("URL VERB NAME ID|TIME")
     {
-        Description = $"The address of --admin if it is not {InspectSettings.DefaultUrl}, then a verb and its arguments",
+        Description = $"The --admin address of the process (default: {InspectSettings.DefaultUrl}), followed by one of the verbs below and its arguments",
         Arity = ArgumentArity.ZeroOrMore,
     };
 
-    private readonly Option<string?> _topic = new("--topic") { Description = "Only those of this topic or pattern", HelpName = "TOPIC" };
-    private readonly Option<string?> _node = new("--node") { Description = "Only those of this node", HelpName = "NODE" };
+    private readonly Option<string?> _topic = new("--topic") { Description = "Select only the subscriptions to this topic or pattern", HelpName = "TOPIC" };
+    private readonly Option<string?> _node = new("--node") { Description = "Select only the subscriptions on this node", HelpName = "NODE" };
     private readonly AskOptions _ask = new();
 
     private SubscriptionsCommand()
@@ -29,7 +29,7 @@ internal sealed class SubscriptionsCommand
         var verb = new SubscriptionsCommand();
         var command = new Command(
             SubscriptionsQuery.QueryName,
-            "Lists named subscriptions and groups, and their failed messages. Retries, skips, rewinds and deletes.")
+            "Manages named subscriptions and groups: lists, rewinds or deletes them, and retries or skips their failed messages.")
         {
             verb._words, verb._topic, verb._node,
         };
@@ -52,7 +52,7 @@ internal sealed class SubscriptionsCommand
 
     private InspectSettings Read(ParseResult parsed)
     {
-        // A mistyped verb must not count as a host, which would be sent the token.
+        // A mistyped verb must not be treated as a host name, because that host would receive the token.
         var words = parsed.GetValue(_words) ?? [];
         var hasUrl = words is [var first, ..] && first.Contains(':', StringComparison.Ordinal);
         var command = ReadCommand(words[(hasUrl ? 1 : 0)..], parsed);

@@ -5,22 +5,23 @@ internal static class SubscriptionsHelp
 {
     public const string Text = """
         Verbs:
-          list               all named subscriptions and groups, also those without a subscriber; the default
-          failed NAME        its parked and failing messages
-          show NAME ID       one of them, with its cause and its content
-          retry NAME ID|all  delivers one again now, or all parked ones
-          skip NAME ID|all   drops one for good, or all parked ones
-          rewind NAME TIME   goes on from TIME: all, an age such as 10m, or a time in UTC such as 2030-01-31T18:00
-          delete NAME        forgets one that has no subscriber, with its backlog and its parked messages
+          list               lists all named subscriptions and groups, including those without a subscriber (default)
+          failed NAME        lists a subscription's parked and failing messages
+          show NAME ID       shows a failed message, with its cause and content
+          retry NAME ID|all  redelivers one message now, or all parked messages
+          skip NAME ID|all   permanently drops one message, or all parked messages
+          rewind NAME TIME   moves the cursor to TIME: all, an age such as 10m, or a time in UTC such as 2030-01-31T18:00
+          delete NAME        deletes a subscription that has no subscriber, with its backlog and parked messages
 
-        If several have the same NAME, add --topic or --node, or type the key instead.
-        The first or the last digits of an ID are enough.
+        If several subscriptions have the same NAME, add --topic or --node, or give the subscription's key instead.
+        An ID can be shortened to its first or last digits.
 
-        Any node of a cluster reaches all. Outside a cluster, a peer reaches its own subscriptions and the groups of its neighbours.
+        In a cluster, any node can manage all subscriptions.
+        Outside a cluster, a peer can manage its own subscriptions and the groups of its neighbours.
 
         Exit code:
-          0  it was done
-          1  the process did not answer, or has refused; one line on standard error says why
+          0  the command succeeded
+          1  the process did not respond, or rejected the command; one line on standard error says why
           2  wrong usage; one line on standard error says what is wrong and how to fix it
 
         Examples:

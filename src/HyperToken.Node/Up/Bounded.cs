@@ -1,6 +1,6 @@
 namespace HyperToken.Node.Up;
 
-/// <summary>Runs something for each item, a limited number at a time.</summary>
+/// <summary>Maps items asynchronously, with limited concurrency.</summary>
 internal static class Bounded
 {
     /// <summary>The results, in the order of the items.</summary>

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace HyperToken.Node.Up;
 
-/// <summary>Spreads calls evenly, so many per second. A late call does not wait.</summary>
+/// <summary>Spaces calls evenly at a fixed rate. A call that is behind schedule does not wait.</summary>
 internal sealed class Pace(double perSecond)
 {
     private static readonly TimeSpan ShortestWait = TimeSpan.FromMilliseconds(1);

@@ -3,7 +3,7 @@ using HyperToken.Peers;
 
 namespace HyperToken.Node.Up;
 
-/// <summary>Reads from a peer's report what differs between peers with and without roles.</summary>
+/// <summary>Reads peer reports uniformly, whether or not the strategy has roles.</summary>
 internal static class PeerReports
 {
     /// <summary>Whether the peer knows others, in its routing table or as its supernodes.</summary>

@@ -7,15 +7,15 @@ namespace HyperToken.Node.Up;
 
 /// <summary>
 /// Decides when the roles of a new network have settled: the number of supernodes is half to twice the target for the network's size, every
-/// leaf is attached to enough of them, and no peer is about to change its role. If peers choose their strategy, none may have changed it for
-/// twice the time that a peer keeps a strategy at least.
+/// leaf is attached to enough supernodes, and no peer is about to change its role. With the auto strategy, no peer may have switched
+/// strategy for twice the dwell time.
 /// </summary>
 internal sealed class RoleSettling
 {
     /// <summary>The wait ends after this time, because with some settings no peer ever qualifies as a supernode.</summary>
     public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(60);
 
-    /// <summary>How often to ask the peers.</summary>
+    /// <summary>How often to poll the peers.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
     private readonly PeerSettings _settings;

@@ -20,7 +20,6 @@ internal sealed class StartProgress(int peers)
     /// <summary>Why the start takes longer than the joins; null if it does not.</summary>
     public string? Note { get; init; }
 
-    /// <summary>The progress as people read it.</summary>
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture,
         $"joining: {Joined} of {Peers} peers, {Elapsed.TotalSeconds:0} s{(Note is null ? "" : $"; {Note}")}");

@@ -3,7 +3,7 @@ using HyperToken.Relay.Admin;
 
 namespace HyperToken.Node.Up;
 
-/// <summary>The admin endpoint of a run, if there should be one.</summary>
+/// <summary>The admin endpoint of a run, if one is configured.</summary>
 internal sealed class UpAdmin : IAsyncDisposable
 {
     private readonly AdminSettings? _settings;
@@ -21,7 +21,7 @@ internal sealed class UpAdmin : IAsyncDisposable
     /// <summary>The address it listens at; null if it does not.</summary>
     public Uri? Address => _server?.Address;
 
-    /// <summary>Starts the endpoint. There must be a peer, because its metrics are those of the first one.</summary>
+    /// <summary>Starts the endpoint. A peer must be running, because the endpoint serves the first peer's metrics.</summary>
     public async Task StartAsync()
     {
         if (_settings is not null)

@@ -14,16 +14,16 @@ namespace HyperToken.Node.Up;
 /// <summary>The verb <c>up</c>: reads its options and runs it.</summary>
 internal sealed class UpCommand
 {
-    private readonly Option<int> _peers = NumberOption.Of("--peers", "Peers to start in this process", 1, UpSettings.MaxPeers, 100);
-    private readonly Option<int> _joinRate = NumberOption.Of("--join-rate", "Peers to start per second, at most", 1, 100_000, 200);
+    private readonly Option<int> _peers = NumberOption.Of("--peers", "Number of peers to start in this process", 1, UpSettings.MaxPeers, 100);
+    private readonly Option<int> _joinRate = NumberOption.Of("--join-rate", "Maximum number of peers to start per second", 1, 100_000, 200);
     private readonly Option<string?> _strategy = StrategyOption.Create();
     private readonly Option<string?> _preset = PresetOption();
     private readonly Option<string?> _links = LinksOption();
-    private readonly Option<int?> _k = NumberOption.Of("--k", "Kademlia's k: contacts in a bucket of the routing table, and results of a lookup. Epidemic broadcasts are forwarded to as many peers", 1, 255);
-    private readonly Option<int?> _alpha = NumberOption.Of("--alpha", "Kademlia's alpha: queries that a lookup has in flight at a time", 1, 32);
-    private readonly Option<int?> _ttl = NumberOption.Of("--ttl", "Hops that an epidemic broadcast may take; on the tree plan, the default, it is always 64", 1, 255);
-    private readonly Option<ulong> _seed = NumberOption.OfAny("--seed", "Random seed: runs with the same one have the same ids and random choices, but not the same timing", 1);
-    private readonly StoreOption _claims = StoreOption.Claims("All peers of this process share it. They have the same ids in each run with the same --seed");
+    private readonly Option<int?> _k = NumberOption.Of("--k", "Kademlia's k: the bucket size of the routing table and the number of results of a lookup. Also sets the fan-out of epidemic broadcasts", 1, 255);
+    private readonly Option<int?> _alpha = NumberOption.Of("--alpha", "Kademlia's alpha: the number of concurrent queries in a lookup", 1, 32);
+    private readonly Option<int?> _ttl = NumberOption.Of("--ttl", "Hop limit of epidemic broadcasts. Tree broadcasts, the default, always have a limit of 64", 1, 255);
+    private readonly Option<ulong> _seed = NumberOption.OfAny("--seed", "Random seed. Runs with the same seed have the same peer ids and random choices, but not the same timing", 1);
+    private readonly StoreOption _claims = StoreOption.Claims("All peers of this process share the file. Use the same --seed to give them the same ids again");
     private readonly Option<string?> _config = CommonOptions.Config();
     private readonly Option<string?> _input = new("--input") { Description = "Read lines from this file, not from standard input", HelpName = "FILE" };
     private readonly Option<bool> _json = CommonOptions.Json();

@@ -3,12 +3,13 @@ using HyperToken.Node.Up.Commands;
 
 namespace HyperToken.Node.Up;
 
-/// <summary>What the help of <c>up</c> says below its options.</summary>
+/// <summary>The help text below the options of <c>up</c>.</summary>
 internal static class UpHelp
 {
     public static string Text => $"""
         Input:
-          Each line is broadcast by a random peer and reported when all other peers have received it, or after {BroadcastWindow.LongestWait.TotalSeconds:0} s. Up to {BroadcastWindow.Size} broadcasts run at a time.
+          Each line is broadcast by a random peer. Up to {BroadcastWindow.Size} broadcasts run at a time.
+          A broadcast is reported when all other peers have received it, or after {BroadcastWindow.LongestWait.TotalSeconds:0} s.
           A line that begins with / is a command. It waits until the broadcasts before it are reported, unless it ends in 'now'.
 
         Commands:
@@ -21,8 +22,8 @@ internal static class UpHelp
 
         Examples:
           hypertoken up                               100 peers; type lines
-          seq 200 | hypertoken up --json              200 broadcasts, JSON answers
-          hypertoken up --peers 40 --strategy naive   all connected to all
+          seq 200 | hypertoken up --json              200 broadcasts, JSON output
+          hypertoken up --peers 40 --strategy naive   full mesh
           hypertoken up --strategy supernode          supernodes and leaves; see /roles
           hypertoken up --links pipe                  messages sent as bytes
           hypertoken up --input script.txt --seed 7   lines and commands from a file

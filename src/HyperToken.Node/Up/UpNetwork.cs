@@ -9,10 +9,10 @@ using HyperToken.Peers;
 
 namespace HyperToken.Node.Up;
 
-/// <summary>The peers of the process and their actor system. For one caller at a time, but any thread may read <see cref="Live"/>.</summary>
+/// <summary>The peers of the process and their actor system. Not thread-safe, but any thread may read <see cref="Live"/>.</summary>
 internal sealed class UpNetwork : IAsyncDisposable
 {
-    // Enough to keep all cores busy. With many more, answers wait in mailboxes until the callers time out.
+    // Enough to keep all cores busy. With many more, responses wait in mailboxes until the callers time out.
     private const int JoinsAtOnce = 32;
     private const int CallsAtOnce = 64;
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(10);
@@ -51,7 +51,7 @@ internal sealed class UpNetwork : IAsyncDisposable
     /// <summary>The random source for all choices of the run.</summary>
     public RandomSource Random => _random;
 
-    /// <summary>Starts the first peers. Peer 0 is the only one that the others know at first.</summary>
+    /// <summary>Starts the initial peers. Peer 0 is the bootstrap peer of all others.</summary>
     public async Task StartAsync(StartProgress progress, CancellationToken stop)
     {
         var first = await StartPeerAsync(_started++);
@@ -90,7 +90,7 @@ internal sealed class UpNetwork : IAsyncDisposable
     }
 
     /// <summary>Waits until the roles have settled (see <see cref="RoleSettling"/>).</summary>
-    /// <returns>Whether they settled before the wait ended.</returns>
+    /// <returns>Whether they settled before the time-out.</returns>
     public async Task<bool> SettleAsync(CancellationToken stop)
     {
         var start = Stopwatch.GetTimestamp();
@@ -107,7 +107,8 @@ internal sealed class UpNetwork : IAsyncDisposable
     }
 
     /// <summary>
-    /// Kills random live peers. Peers whose own broadcast is still in flight are not killed, because nobody could tell who should still receive it.
+    /// Kills random live peers. A peer whose own broadcast is in flight is not killed, because the expected receivers of that broadcast
+    /// would be undefined.
     /// </summary>
     /// <param name="among">The peers to choose from.</param>
     /// <param name="count">How many to kill; fewer if too many have a broadcast in flight.</param>

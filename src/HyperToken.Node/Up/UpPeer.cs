@@ -3,7 +3,7 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Node.Up;
 
 /// <summary>One peer of the process.</summary>
-/// <param name="Index">Its number in the order of starting, from 0.</param>
+/// <param name="Index">Its zero-based index, in start order.</param>
 /// <param name="Peer">The running peer.</param>
 internal sealed record UpPeer(int Index, HyperTokenPeer Peer)
 {

@@ -59,7 +59,7 @@ internal static class UpQueries
         }
     }
 
-    /// <summary>The list of all peers. Asking all of them costs time, so it counts as a lookup does.</summary>
+    /// <summary>Lists all peers. Querying every peer is expensive, so the same limit applies as for lookups.</summary>
     private sealed class Peers(UpNetwork network) : IInspectionQuery
     {
         public string Name => "peers";

@@ -8,7 +8,7 @@ using HyperToken.Node.Up.Output;
 
 namespace HyperToken.Node.Up;
 
-/// <summary>One run of <c>up</c>: starts the network, broadcasts lines and runs commands, sums up.</summary>
+/// <summary>One run of <c>up</c>: starts the network, broadcasts lines and runs commands, and prints a summary.</summary>
 internal sealed class UpRun
 {
     private static readonly TimeSpan LongestLastLook = TimeSpan.FromSeconds(5);
@@ -123,7 +123,7 @@ internal sealed class UpRun
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // The next line still waited for its turn. The run ends when the broadcasts under way are reported.
+            // The next line was still waiting for a slot. The run ends when the broadcasts in flight have been reported.
         }
         finally
         {

@@ -7,7 +7,7 @@ using HyperToken.Relay.Admin;
 
 namespace HyperToken.Node.Up;
 
-/// <summary>The checked options of <c>hypertoken up</c>.</summary>
+/// <summary>The validated options of <c>hypertoken up</c>.</summary>
 internal sealed record UpSettings
 {
     /// <summary>Peers to start, 1 to <see cref="MaxPeers"/>.</summary>
@@ -37,7 +37,7 @@ internal sealed record UpSettings
     /// <summary>More peers do not fit into one process.</summary>
     public const int MaxPeers = 100_000;
 
-    /// <summary>Combines the command line, the environment, the configuration file and the defaults; the first of them that has a setting decides.</summary>
+    /// <summary>Merges the command line, the environment, the configuration file and the defaults, in that order of precedence.</summary>
     /// <exception cref="UsageException">The file or an environment variable cannot be used.</exception>
     public static Config Compose(string? path, string? strategy, string? links, int? k, int? alpha, int? ttl, string? supernodePreset = null)
     {
@@ -48,7 +48,7 @@ internal sealed record UpSettings
         Set(commandLine, "hypertoken.kademlia.k", k);
         Set(commandLine, "hypertoken.kademlia.alpha", alpha);
 
-        // The paper that the epidemic plan follows has one k for both.
+        // The paper behind the epidemic plan uses the same k for bucket size and fan-out.
         Set(commandLine, "hypertoken.broadcast.fan-out", k);
         Set(commandLine, "hypertoken.broadcast.time-to-live", ttl);
         return ConfigurationFactory.ParseString(commandLine.ToString())

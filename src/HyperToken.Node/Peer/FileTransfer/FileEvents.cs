@@ -3,7 +3,7 @@ using HyperToken.Node.Reporting;
 
 namespace HyperToken.Node.Peer.FileTransfer;
 
-/// <summary>Other peers have taken over so much of a file that this peer sends. They pass it on to everybody.</summary>
+/// <summary>Reports how many bytes of an outgoing file other peers have accepted. They forward the file to the rest of the network.</summary>
 internal sealed record FileProgressEvent(string Name, int Sent, int Bytes) : ProgramEvent("fileProgress")
 {
     public override IEnumerable<string> ToLines() =>

@@ -1,14 +1,14 @@
 namespace HyperToken.Node.Peer.FileTransfer;
 
-/// <summary>The folder for files that other peers send. It never overwrites a file: the next one of the same name gets a number.</summary>
+/// <summary>The folder for received files. A file is never overwritten: a later file with the same name gets a numeric suffix.</summary>
 internal sealed class FileFolder(string path, FolderSpace space)
 {
     private const string Unfinished = ".unfinished";
 
     /// <summary>Creates the folder if need be, and checks that files can be saved there, before the peer starts.</summary>
     /// <param name="path">The folder.</param>
-    /// <param name="maxBytes">How much its files may take together; null for no limit.</param>
-    /// <exception cref="UsageException">They cannot.</exception>
+    /// <param name="maxBytes">The maximum total size of its files; null for no limit.</param>
+    /// <exception cref="UsageException">The folder is not writable.</exception>
     public static FileFolder Open(string path, long? maxBytes = null)
     {
         try
@@ -27,7 +27,7 @@ internal sealed class FileFolder(string path, FolderSpace space)
     /// <param name="name">The name that its sender gave it.</param>
     /// <param name="content">The content.</param>
     /// <returns>The path of the saved file.</returns>
-    /// <exception cref="IOException">There is no room for it, or it cannot be saved.</exception>
+    /// <exception cref="IOException">There is not enough space, or the write failed.</exception>
     /// <exception cref="UnauthorizedAccessException">Writing is not allowed.</exception>
     public string Save(string name, ReadOnlyMemory<byte> content)
     {

@@ -11,8 +11,8 @@ internal sealed class FileSender(IReadOnlyList<FileToSend> files, EventWriter ou
 
     /// <summary>Sends all files, and reports those that cannot be sent.</summary>
     /// <param name="peer">The peer.</param>
-    /// <param name="joined">Ends when the peer has joined its network, or has tried to.</param>
-    /// <param name="stop">Ends everything.</param>
+    /// <param name="joined">Completes when the peer has joined its network, or has tried to.</param>
+    /// <param name="stop">Cancels sending.</param>
     public async Task RunAsync(HyperTokenPeer peer, Task joined, CancellationToken stop)
     {
         foreach (var file in files)
@@ -38,7 +38,7 @@ internal sealed class FileSender(IReadOnlyList<FileToSend> files, EventWriter ou
         }
     }
 
-    /// <summary>Waits until there is somebody to send to. The first peer of a network is alone at first.</summary>
+    /// <summary>Waits until the peer knows another peer. The first peer of a network starts alone.</summary>
     private async Task MeetOthersAsync(HyperTokenPeer peer, FileToSend file, CancellationToken stop)
     {
         for (var isFirstLook = true; await IsAloneAsync(peer); isFirstLook = false)

@@ -2,10 +2,9 @@ using HyperToken.Overlay.Broadcast;
 
 namespace HyperToken.Node.Peer.FileTransfer;
 
-/// <summary>A file to broadcast. The type of its message is <c>file:</c> and its name, and the payload is its content, so other programs can read it too.</summary>
+/// <summary>A file to broadcast. The message type is <c>file:</c> followed by the file name. The payload is the raw content, so other programs can read it too.</summary>
 internal sealed record FileToSend(string Path)
 {
-    /// <summary>The beginning of the type of messages that are files.</summary>
     public const string TypePrefix = "file:";
 
     private static readonly int MaxNameLength = EnvelopeBody.MaxTypeLength - TypePrefix.Length;
@@ -16,8 +15,8 @@ internal sealed record FileToSend(string Path)
 
     /// <summary>Checks that the file can be sent, before the peer starts.</summary>
     /// <param name="path">The file.</param>
-    /// <param name="maxBytes">The longest payload of a message.</param>
-    /// <exception cref="UsageException">It cannot be sent.</exception>
+    /// <param name="maxBytes">The maximum payload size.</param>
+    /// <exception cref="UsageException">The file cannot be sent.</exception>
     public static FileToSend Check(string path, int maxBytes)
     {
         try

@@ -15,13 +15,13 @@ internal sealed class FileTransferOptions
 
     private readonly Option<string?> _save = new("--save-files")
     {
-        Description = "Folder that keeps the files which others send, created if it does not exist. Without it, the peer only tells of them",
+        Description = "Folder in which to save files received from other peers; created if it does not exist. Without this option, received files are only reported",
         HelpName = "DIR",
     };
 
     private readonly Option<string?> _limit = new("--save-limit")
     {
-        Description = "How much the files in that folder may take together, such as 10GB. In any case 5 % of the disk, or 1 GB if that is less, stay free",
+        Description = "Maximum total size of the files in --save-files, such as 10GB. The peer always leaves 5 % of the disk or 1 GB free, whichever is less",
         HelpName = "SIZE",
     };
 
@@ -37,15 +37,15 @@ internal sealed class FileTransferOptions
 
     public Option[] All => [_send, _save, _limit];
 
-    /// <summary>The checked files to send.</summary>
+    /// <summary>Validates and returns the files to send.</summary>
     /// <param name="parsed">The command line.</param>
-    /// <param name="maxBytes">The longest payload of a message.</param>
-    /// <exception cref="UsageException">One of them cannot be sent.</exception>
+    /// <param name="maxBytes">The maximum payload size.</param>
+    /// <exception cref="UsageException">A file cannot be sent.</exception>
     public IReadOnlyList<FileToSend> ReadFiles(ParseResult parsed, int maxBytes) =>
         [.. (parsed.GetValue(_send) ?? []).Select(path => FileToSend.Check(path, maxBytes))];
 
     /// <summary>The folder for received files; null if they are not saved.</summary>
-    /// <exception cref="UsageException">It cannot be written to.</exception>
+    /// <exception cref="UsageException">The folder is not writable.</exception>
     public FileFolder? OpenFolder(ParseResult parsed) => (parsed.GetValue(_save), parsed.GetValue(_limit)) switch
     {
         (null, _) => null,

@@ -2,12 +2,12 @@ using HyperToken.Node.Reporting;
 
 namespace HyperToken.Node.Peer.FileTransfer;
 
-/// <summary>Decides whether a folder has room for another file. Any peer may send files, and must not be able to fill the disk with them.</summary>
+/// <summary>Decides whether a folder has space for another file. Any peer may send files, and must not be able to fill the disk.</summary>
 /// <param name="path">The folder.</param>
-/// <param name="maxBytes">How much its files may take together; null for no limit.</param>
+/// <param name="maxBytes">The maximum total size of its files; null for no limit.</param>
 internal sealed class FolderSpace(string path, long? maxBytes)
 {
-    /// <summary>Even an empty file takes room on the disk, so none counts for less.</summary>
+    /// <summary>Even an empty file uses disk space, so every file counts as at least this size.</summary>
     private const int MinFileBytes = 4096;
 
     private const long MaxReserveBytes = 1_000_000_000;
@@ -18,18 +18,18 @@ internal sealed class FolderSpace(string path, long? maxBytes)
     public Func<string, (long Total, long Free)> Disk { get; init; } = DiskOf;
 
     /// <summary>Counts a file that is about to be saved.</summary>
-    /// <exception cref="IOException">There is no room for it.</exception>
+    /// <exception cref="IOException">There is not enough space for the file.</exception>
     public void Reserve(long bytes)
     {
         bytes = Math.Max(bytes, MinFileBytes);
         var (total, free) = Disk(path);
         var reserve = Math.Min((long)(total * ReserveShare), MaxReserveBytes);
         if (total > 0 && free - bytes < reserve)
-            throw new IOException($"less than {Figure.Bytes(reserve)} of the disk would stay free. Make room there.");
+            throw new IOException($"less than {Figure.Bytes(reserve)} of the disk would stay free. Free some disk space.");
         if (maxBytes is not { } limit)
             return;
 
-        // Count again before refusing: somebody may have removed files.
+        // Measure again before rejecting the file: files may have been deleted.
         if (_usedBytes is null || _usedBytes + bytes > limit)
             _usedBytes = new DirectoryInfo(path).EnumerateFiles().Sum(file => file.Exists ? Math.Max(file.Length, MinFileBytes) : 0);
         if (_usedBytes + bytes > limit)
@@ -47,7 +47,7 @@ internal sealed class FolderSpace(string path, long? maxBytes)
         }
         catch (ArgumentException)
         {
-            // A network share of Windows is no drive, so its size is unknown.
+            // A Windows network share is not a drive, so its size is unknown.
             return (0, 0);
         }
     }

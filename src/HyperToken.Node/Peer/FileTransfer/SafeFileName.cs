@@ -5,10 +5,10 @@ namespace HyperToken.Node.Peer.FileTransfer;
 /// <summary>Turns the name that a sender gave a file into one that is safe in any folder, on any system.</summary>
 internal static partial class SafeFileName
 {
-    /// <summary>File systems take 255 bytes, and the name may get a number.</summary>
+    /// <summary>File systems allow 255 bytes, and the name may get a numeric suffix.</summary>
     private const int MaxBytes = 240;
 
-    /// <summary>The name. It has no path, begins with no dot, which would hide the file, and is none of the devices of Windows.</summary>
+    /// <summary>Returns a name that has no path, has no leading dot (which would hide the file), and is not a Windows device name.</summary>
     public static string Of(string told)
     {
         var last = told[(told.LastIndexOfAny(['/', '\\']) + 1)..];
@@ -16,7 +16,7 @@ internal static partial class SafeFileName
         return name.Length == 0 ? "file" : Device().IsMatch(name) ? $"_{name}" : name;
     }
 
-    /// <summary>Shortens what stands before the extension.</summary>
+    /// <summary>Truncates the part before the extension.</summary>
     private static string Shorten(string name)
     {
         var runes = name.EnumerateRunes().ToList();

@@ -7,7 +7,7 @@ namespace HyperToken.Node.Simulate.Progress;
 /// <summary>Describes the progress of runs. It remembers when a phase began, to estimate how long it will take.</summary>
 internal sealed class ProgressText
 {
-    /// <summary>An estimate makes no sense before this time.</summary>
+    /// <summary>An estimate is unreliable until the phase has run this long.</summary>
     private static readonly TimeSpan LeastTime = TimeSpan.FromSeconds(1);
 
     private (int Run, SimulationPhase Phase) _phase;

@@ -4,10 +4,9 @@ namespace HyperToken.Node.Simulate.Progress;
 /// <param name="Done">Random seeds that have been run.</param>
 /// <param name="Count">Random seeds to run in all.</param>
 /// <param name="Findings">The number of findings so far.</param>
-/// <param name="Elapsed">Since the start, in real time.</param>
+/// <param name="Elapsed">The wall-clock time since the start.</param>
 internal sealed record SearchProgress(int Done, int Count, int Findings, TimeSpan Elapsed)
 {
-    /// <summary>In words.</summary>
     public override string ToString()
     {
         var seconds = Elapsed.TotalSeconds;

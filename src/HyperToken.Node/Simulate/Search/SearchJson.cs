@@ -8,9 +8,9 @@ internal static class SearchJson
 {
     private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web);
 
-    /// <param name="seeds">Seeds that were run.</param>
+    /// <param name="seeds">The number of random seeds that were run.</param>
     /// <param name="firstSeed">The first of them.</param>
-    /// <param name="findings">What was found.</param>
+    /// <param name="findings">The findings.</param>
     public static string Format(int seeds, ulong firstSeed, IReadOnlyList<FaultFinding> findings) =>
         $"{JsonSerializer.Serialize(new Search(seeds, firstSeed, [.. findings.Select(Finding.Of)]), Options)}\n";
 

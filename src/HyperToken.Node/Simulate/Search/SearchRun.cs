@@ -12,7 +12,7 @@ internal sealed class SearchRun(SearchSettings settings, FaultSearcher search, I
     private int _done;
     private int _findings;
 
-    /// <summary>Searches all seeds, or those before <paramref name="stop"/>, and prints the findings.</summary>
+    /// <summary>Searches all seeds, or until <paramref name="stop"/> is cancelled, and prints the findings.</summary>
     /// <returns>An <see cref="ExitCode"/>.</returns>
     public int Run(CancellationToken stop)
     {

@@ -2,7 +2,7 @@ using HyperToken.Simulation.Options.Settings;
 
 namespace HyperToken.Node.Simulate.Search;
 
-/// <summary>The checked options of <c>hypertoken simulate --search</c>.</summary>
+/// <summary>The validated options of <c>hypertoken simulate --search</c>.</summary>
 internal sealed record SearchSettings
 {
     /// <summary>More seeds would take weeks.</summary>
@@ -10,7 +10,7 @@ internal sealed record SearchSettings
 
     private static readonly string[] Allowed = ["seed", "threads"];
 
-    /// <summary>Seeds to run, 1 to <see cref="MaxSeeds"/>.</summary>
+    /// <summary>The number of random seeds to run, 1 to <see cref="MaxSeeds"/>.</summary>
     public required int Seeds { get; init; }
 
     /// <summary>The first random seed; the others follow.</summary>
@@ -22,12 +22,12 @@ internal sealed record SearchSettings
     /// <summary>Whether to write JSON to standard output.</summary>
     public required bool Json { get; init; }
 
-    /// <summary>Reads the options that go with a search, and refuses the others.</summary>
-    /// <param name="seeds">Seeds to run.</param>
+    /// <summary>Reads the options that apply to a search, and rejects all other options.</summary>
+    /// <param name="seeds">The number of random seeds to run.</param>
     /// <param name="given">The settings of the command line.</param>
     /// <param name="others">The names of the other options on the command line, except <c>--json</c>.</param>
     /// <param name="json">Whether to write JSON to standard output.</param>
-    /// <exception cref="UsageException">An option does not go with a search, or its value is not allowed.</exception>
+    /// <exception cref="UsageException">An option does not apply to a search, or its value is invalid.</exception>
     public static SearchSettings Compose(
         int seeds, IReadOnlyList<KeyValuePair<SimulationSetting, string>> given, IEnumerable<string> others, bool json)
     {

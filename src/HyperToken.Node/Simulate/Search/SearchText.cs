@@ -10,9 +10,9 @@ namespace HyperToken.Node.Simulate.Search;
 /// <summary>Writes the findings of a search as text.</summary>
 internal static class SearchText
 {
-    /// <param name="seeds">Seeds that were run.</param>
+    /// <param name="seeds">The number of random seeds that were run.</param>
     /// <param name="shown">The seed whose scenario to describe; null for none.</param>
-    /// <param name="findings">What was found.</param>
+    /// <param name="findings">The findings.</param>
     public static string Format(int seeds, ulong? shown, IReadOnlyList<FaultFinding> findings)
     {
         var text = new StringBuilder();

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace HyperToken.Node.Up.Broadcasts;
 
-/// <summary>All reported broadcasts together.</summary>
+/// <summary>The totals over all reported broadcasts.</summary>
 internal sealed class BroadcastTotals
 {
     private readonly Lock _lock = new();
@@ -45,7 +45,7 @@ internal sealed class BroadcastTotals
         }
     }
 
-    /// <summary>A broadcast has ended; null if it could not be published.</summary>
+    /// <summary>Records a finished broadcast. The argument is null if publishing failed.</summary>
     public void Ended(TrackedBroadcast? broadcast)
     {
         lock (_lock)

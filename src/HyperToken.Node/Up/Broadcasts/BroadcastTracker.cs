@@ -6,8 +6,7 @@ using HyperToken.Peers;
 namespace HyperToken.Node.Up.Broadcasts;
 
 /// <summary>
-/// Counts all broadcasts in flight among the peers of the process. It remembers each for a minute, to notice when an application receives
-/// a message twice.
+/// Tracks all broadcasts in flight among the peers of the process. Retains each for a minute, to detect duplicate deliveries.
 /// </summary>
 internal sealed class BroadcastTracker
 {
@@ -21,7 +20,7 @@ internal sealed class BroadcastTracker
     private long _deliveredAgain;
     private int _peers;
 
-    /// <param name="mostDeliveries">The limit of broadcasts × peers to remember, on top of those in flight.</param>
+    /// <param name="mostDeliveries">The capacity, as broadcasts × peers. Broadcasts in flight may exceed it.</param>
     public BroadcastTracker(int mostDeliveries = 4_000_000) => _mostDeliveries = mostDeliveries;
 
     /// <summary>How often an application received a message that it already had.</summary>
@@ -37,11 +36,11 @@ internal sealed class BroadcastTracker
         }
     }
 
-    /// <summary>Broadcasts remembered.</summary>
+    /// <summary>The number of tracked broadcasts.</summary>
     public int Count => _broadcasts.Count;
 
     /// <summary>The observer of a new peer.</summary>
-    /// <param name="index">The peer's number in the order of starting, from 0.</param>
+    /// <param name="index">The peer's zero-based index, in start order.</param>
     public IPeerObserver Observe(int index)
     {
         _peers = Math.Max(_peers, index + 1);
@@ -80,7 +79,7 @@ internal sealed class BroadcastTracker
     /// <summary>Whether this peer has published a broadcast that is not reported yet.</summary>
     public bool IsPublishing(int index) => _publishing.GetValueOrDefault(index) > 0;
 
-    /// <summary>These peers were killed. They are not expected to receive anything they do not have.</summary>
+    /// <summary>Records killed peers, which are not expected to receive any further broadcast.</summary>
     public void Killed(IEnumerable<int> indices)
     {
         int[] killed = [.. indices];
@@ -110,7 +109,7 @@ internal sealed class BroadcastTracker
         return broadcast;
     }
 
-    /// <summary>A broadcast has been reported. If the tracker remembers too many, it forgets the oldest.</summary>
+    /// <summary>Marks a broadcast as reported, and evicts the oldest broadcasts if they have expired or exceed the capacity.</summary>
     public void Reported(TrackedBroadcast broadcast)
     {
         broadcast.IsReported = true;

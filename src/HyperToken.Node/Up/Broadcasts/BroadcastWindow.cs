@@ -7,13 +7,13 @@ using HyperToken.Peers;
 
 namespace HyperToken.Node.Up.Broadcasts;
 
-/// <summary>Broadcasts lines, at most 16 at a time, and reports each when it has reached everybody or has taken too long. For one caller at a time.</summary>
+/// <summary>Broadcasts lines, at most 16 at a time, and reports each when it has reached all peers or timed out. Not thread-safe.</summary>
 internal sealed class BroadcastWindow : IDisposable
 {
-    /// <summary>The limit of broadcasts in flight.</summary>
+    /// <summary>The maximum number of broadcasts in flight.</summary>
     public const int Size = 16;
 
-    /// <summary>After this time a broadcast is reported even if it has not reached everybody.</summary>
+    /// <summary>After this time a broadcast is reported even if it has not reached all peers.</summary>
     public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(10);
 
     private const string MessageType = "line";
@@ -32,11 +32,11 @@ internal sealed class BroadcastWindow : IDisposable
         _report = report;
     }
 
-    /// <summary>Waits for a free place, then broadcasts a line.</summary>
+    /// <summary>Waits for a free slot, then broadcasts a line.</summary>
     /// <param name="from">The peer that publishes it.</param>
     /// <param name="line">The text to broadcast.</param>
     /// <param name="live">The peers that should receive it, and the publisher, by index.</param>
-    /// <param name="stop">Ends the wait for a place.</param>
+    /// <param name="stop">Cancels the wait for a slot.</param>
     public async Task PublishAsync(UpPeer from, string line, IReadOnlyList<UpPeer> live, CancellationToken stop)
     {
         await _places.WaitAsync(stop);
@@ -91,7 +91,7 @@ internal sealed class BroadcastWindow : IDisposable
         }
     }
 
-    /// <summary>Retries while the peer is busy: no line is dropped for that.</summary>
+    /// <summary>Retries while the peer is busy, so that back-pressure never drops a line.</summary>
     private static async Task<BroadcastReceipt> PublishWhenItMayAsync(UpPeer from, byte[] payload)
     {
         while (true)

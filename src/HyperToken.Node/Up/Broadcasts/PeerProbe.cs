@@ -3,7 +3,7 @@ using HyperToken.Peers;
 
 namespace HyperToken.Node.Up.Broadcasts;
 
-/// <summary>Tells the tracker what one peer sends and receives.</summary>
+/// <summary>Reports the payloads that one peer sends and receives to the tracker.</summary>
 internal sealed class PeerProbe(BroadcastTracker tracker, int index) : IPeerObserver
 {
     public void Delivered(EnvelopeBody body, int hops)

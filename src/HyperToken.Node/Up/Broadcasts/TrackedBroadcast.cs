@@ -3,9 +3,9 @@ using System.Diagnostics;
 namespace HyperToken.Node.Up.Broadcasts;
 
 /// <summary>
-/// Counts one broadcast, from many threads at once. It knows exactly how many frames are in flight: frames that a receipt causes are counted
-/// before the receipt itself, so the count reaches zero only when nothing more can happen (Dijkstra and Scholten 1980). The
-/// publisher counts as one frame in flight until its call has returned.
+/// Thread-safe counters for one broadcast. The number of frames in flight is exact: a peer counts the frames that it forwards before it
+/// counts the frame that it received. The number therefore reaches zero only when the broadcast has terminated (Dijkstra and Scholten
+/// 1980). The publisher counts as one frame in flight until its call returns.
 /// </summary>
 internal sealed class TrackedBroadcast
 {
@@ -26,7 +26,7 @@ internal sealed class TrackedBroadcast
     /// <param name="peers">How many peers have been started; later ones are not expected to receive it.</param>
     public TrackedBroadcast(int peers) => _deliveredAt = new long[peers];
 
-    /// <summary>When the tracker first saw it.</summary>
+    /// <summary>When the tracker first saw the broadcast.</summary>
     public long CreatedAt { get; } = Stopwatch.GetTimestamp();
 
     public int Delivered => Volatile.Read(ref _delivered);
@@ -38,18 +38,17 @@ internal sealed class TrackedBroadcast
 
     public bool IsQuiet => Volatile.Read(ref _underWay) <= 0;
 
-    /// <summary>Whether it has been reported.</summary>
     public bool IsReported { get; set; }
 
-    /// <summary>Ends when every peer that should receive it has it.</summary>
+    /// <summary>Completes when every expected peer has received the broadcast.</summary>
     public Task Everywhere => _everywhere.Task;
 
-    /// <summary>Ends when none of its frames is in flight.</summary>
+    /// <summary>Completes when no frame of the broadcast is in flight.</summary>
     public Task Quiet => _quiet.Task;
 
     /// <summary>The publisher's call has returned.</summary>
-    /// <param name="since">When it was made.</param>
-    /// <param name="expected">How many peers should receive it.</param>
+    /// <param name="since">When the call was made.</param>
+    /// <param name="expected">How many peers should receive the broadcast.</param>
     public void Published(long since, int expected)
     {
         _published = since;
@@ -58,7 +57,7 @@ internal sealed class TrackedBroadcast
         OneLess();
     }
 
-    /// <summary>Excludes the publisher and all peers that were started later from those that receive it. Call this before <see cref="Published"/>.</summary>
+    /// <summary>Excludes the publisher and all peers that were started later from the expected receivers. Call this before <see cref="Published"/>.</summary>
     /// <param name="publisher">The publisher's index.</param>
     /// <param name="peers">The index of the first peer that was started later.</param>
     public void Exclude(int publisher, int peers)
@@ -68,7 +67,7 @@ internal sealed class TrackedBroadcast
             Exclude(index, why: Never);
     }
 
-    /// <returns>Whether the peer already had it: an application must not receive a message twice.</returns>
+    /// <returns>True for a duplicate delivery, which must never happen.</returns>
     public bool DeliveredTo(int index)
     {
         if (index >= _deliveredAt.Length)
@@ -83,7 +82,7 @@ internal sealed class TrackedBroadcast
         return false;
     }
 
-    /// <summary>These peers were killed after it was published.</summary>
+    /// <summary>Records peers that were killed after the broadcast was published.</summary>
     public void Killed(IEnumerable<int> indices)
     {
         foreach (var index in indices)
@@ -131,7 +130,7 @@ internal sealed class TrackedBroadcast
 
     private void OneLess()
     {
-        // The publisher's call may return while the message still waits for its pack to leave.
+        // The publisher's call may return while the message still waits for its pack to be sent.
         if (Interlocked.Decrement(ref _underWay) == 0 && (_hasLeft || Expected == 0))
             _quiet.TrySetResult();
     }

@@ -14,7 +14,7 @@ internal sealed class ClaimCommand : ISlashCommand
 
     public string Usage => "/claim KEY TEXT";
 
-    public string Does => "claims TEXT for KEY from a random peer, for an hour; all peers hear of a second claim";
+    public string Does => "claims TEXT for KEY from a random peer, for an hour; all peers are notified of a contradicting claim";
 
     public async Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop)
     {

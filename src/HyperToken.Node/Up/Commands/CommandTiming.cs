@@ -6,9 +6,9 @@ internal enum CommandTiming
     /// <summary>After all earlier broadcasts have been reported.</summary>
     InOrder,
 
-    /// <summary>At once; later lines wait until it has ended.</summary>
+    /// <summary>Immediately; later lines wait until the command has finished.</summary>
     AtOnce,
 
-    /// <summary>At once, while later lines are being broadcast.</summary>
+    /// <summary>Immediately, while later lines are being broadcast.</summary>
     Beside,
 }

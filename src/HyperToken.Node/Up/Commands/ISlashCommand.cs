@@ -2,7 +2,7 @@ using HyperToken.Node.Reporting;
 
 namespace HyperToken.Node.Up.Commands;
 
-/// <summary>One command of the input.</summary>
+/// <summary>A command in the input of <c>up</c>, such as <c>/peers</c>.</summary>
 internal interface ISlashCommand
 {
     /// <summary>The command's syntax, as in <c>/kill N%</c>.</summary>
@@ -19,6 +19,6 @@ internal interface ISlashCommand
     /// <param name="argument">The text after the command's name, trimmed.</param>
     /// <param name="context">The run.</param>
     /// <param name="stop">Cancelled when the run should end.</param>
-    /// <exception cref="SlashCommandException">The argument makes no sense.</exception>
+    /// <exception cref="SlashCommandException">The argument is invalid.</exception>
     Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop);
 }

@@ -9,7 +9,7 @@ internal sealed class KillCommand : ISlashCommand
 
     public string Usage => "/kill [supernodes|leaves] N% [now]";
 
-    public string Does => "crashes that share of the live peers, without a word to the others; with 'now' while broadcasts are in flight";
+    public string Does => "crashes N% of the live peers without notifying the others; with 'now', does not wait for broadcasts in flight";
 
     public CommandTiming TimingOf(string argument) => Words(argument) is [.., Now] ? CommandTiming.AtOnce : CommandTiming.InOrder;
 

@@ -17,9 +17,9 @@ internal sealed class LinksCommand : ISlashCommand
     }
 }
 
-/// <param name="Index">The peer's number in the order of starting, from 0.</param>
+/// <param name="Index">The peer's zero-based index, in start order.</param>
 /// <param name="Id">The peer.</param>
-/// <param name="WaitingBroadcasts">Own messages that wait for the links.</param>
+/// <param name="WaitingBroadcasts">The peer's own broadcasts that are waiting for link capacity.</param>
 /// <param name="Dropped">Payload frames dropped so far, including those of closed links.</param>
 /// <param name="Links">The open links, by id.</param>
 internal sealed record LinksEvent(int Index, string Id, int WaitingBroadcasts, long Dropped, IReadOnlyList<LinkView> Links) : ProgramEvent("links")

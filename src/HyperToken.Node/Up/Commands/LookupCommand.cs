@@ -13,7 +13,7 @@ internal sealed class LookupCommand : ISlashCommand
 
     public string Usage => "/lookup ID|random N";
 
-    public string Does => "looks up an id, or the ids of N random peers, each from a random peer; leaves can be found on strategy hybrid only";
+    public string Does => "looks up an id, or the ids of N random peers, each from a random peer; leaves can be found only with the hybrid strategy";
 
     public Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop) =>
         argument.Split(' ', StringSplitOptions.RemoveEmptyEntries) switch
@@ -55,7 +55,7 @@ internal sealed class LookupCommand : ISlashCommand
         return [.. reports.Where(report => report.Self.Mode == ContactMode.Server).Select(report => report.Self.Id)];
     }
 
-    /// <summary>The share of the truly closest k live peers, except the one that asked, that the lookup found.</summary>
+    /// <summary>The fraction of the k closest live peers that the lookup found, excluding the peer that ran the lookup.</summary>
     private static double RecallOf(LookupResult result, PeerId asker, IReadOnlyList<PeerId> live, int k)
     {
         var others = live.Where(id => id != asker).ToArray();

@@ -5,18 +5,18 @@ using HyperToken.Node.Up.Events;
 namespace HyperToken.Node.Up.Commands;
 
 /// <param name="Lookups">Lookups made.</param>
-/// <param name="Found">Those that found a live peer with exactly the id looked for, or its record.</param>
+/// <param name="Found">The lookups that found a live peer with the exact target id, or its record.</param>
 /// <param name="FoundRate">Found ÷ lookups.</param>
-/// <param name="Queries">Queries sent, average of a lookup.</param>
-/// <param name="Rounds">The longest chain of answers, average of a lookup.</param>
-/// <param name="Failures">Contacts that did not answer, average of a lookup.</param>
-/// <param name="LatencyMs">From the call to its result.</param>
-/// <param name="Seconds">All of them together.</param>
+/// <param name="Queries">The average number of queries per lookup.</param>
+/// <param name="Rounds">The average length of a lookup's longest chain of responses.</param>
+/// <param name="Failures">The average number of unresponsive contacts per lookup.</param>
+/// <param name="LatencyMs">The time from the call to its result.</param>
+/// <param name="Seconds">The time that all lookups took together.</param>
 internal sealed record LookupEvent(
     int Lookups, int Found, double FoundRate, double Queries, double Rounds, double Failures, Latency LatencyMs, double Seconds)
     : ProgramEvent("lookup")
 {
-    /// <summary>The average share of the truly closest k live peers that a lookup found; for random lookups only.</summary>
+    /// <summary>The average fraction of the k closest live peers that a lookup found; for random lookups only.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public double? Recall { get; init; }
 

@@ -26,7 +26,7 @@ internal sealed class MaintainCommand : ISlashCommand
 /// <param name="Peers">Peers that ran a round.</param>
 /// <param name="Pinged">Pings sent by all of them.</param>
 /// <param name="Failed">Pings not answered.</param>
-/// <param name="Lookups">Lookups started to fill thin tables.</param>
+/// <param name="Lookups">Lookups started to fill sparse routing tables.</param>
 /// <param name="Queries">Queries of these lookups.</param>
 /// <param name="Seconds">How long it took.</param>
 internal sealed record MaintainEvent(int Peers, int Pinged, int Failed, int Lookups, int Queries, double Seconds) : ProgramEvent("maintain")

@@ -6,7 +6,7 @@ namespace HyperToken.Node.Up.Commands;
 /// <summary>The result of looking up one peer.</summary>
 /// <param name="Result">The lookup among the peers that are in routing tables.</param>
 /// <param name="Supernodes">The supernodes that a leaf has published; empty if it has not, or if the peer is not a leaf.</param>
-/// <param name="Took">From the call to its result.</param>
+/// <param name="Took">The time from the call to its result.</param>
 internal sealed record PeerLookup(LookupResult Result, IReadOnlyList<Contact> Supernodes, TimeSpan Took)
 {
     /// <summary>Whether the peer was found.</summary>

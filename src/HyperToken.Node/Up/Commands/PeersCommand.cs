@@ -35,7 +35,7 @@ internal sealed record PeersEvent(int Live, int Killed, IReadOnlyList<PeerLine> 
     ];
 }
 
-/// <param name="Index">The peer's number in the order of starting, from 0.</param>
+/// <param name="Index">The peer's zero-based index, in start order.</param>
 /// <param name="Id">The peer.</param>
 /// <param name="Connections">Its open links.</param>
 /// <param name="Contacts">Contacts in its table; a leaf has none.</param>

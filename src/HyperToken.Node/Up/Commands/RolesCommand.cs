@@ -34,14 +34,14 @@ internal sealed record RolesEvent(RoleSums Roles) : ProgramEvent("roles")
     ];
 }
 
-/// <param name="Index">The peer's number in the order of starting, from 0.</param>
+/// <param name="Index">The peer's zero-based index, in start order.</param>
 /// <param name="Id">The peer.</param>
 /// <param name="Role">Its role.</param>
 /// <param name="Score">Its own score, 0 to 1.</param>
-/// <param name="EstimatedPeers">Its estimate of the network's size; 0 while it cannot tell.</param>
+/// <param name="EstimatedPeers">Its estimate of the network's size; 0 if it has no estimate yet.</param>
 /// <param name="Supernodes">The supernodes that a leaf is attached to, its primary first.</param>
 /// <param name="PrimaryLeaves">Leaves that receive payloads from it.</param>
-/// <param name="StandbyLeaves">Leaves that it only tells of new messages.</param>
+/// <param name="StandbyLeaves">Leaves that receive only announcements of new messages from it.</param>
 internal sealed record RoleEvent(
     int Index,
     string Id,

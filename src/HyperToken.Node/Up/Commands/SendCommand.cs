@@ -10,7 +10,7 @@ internal sealed class SendCommand : ISlashCommand
 
     public string Usage => "/send PEER TEXT";
 
-    public string Does => "sends TEXT from a random peer to this one alone";
+    public string Does => "sends TEXT as a direct message from a random peer to PEER";
 
     public async Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop)
     {

@@ -9,7 +9,7 @@ namespace HyperToken.Node.Up.Commands;
 /// <param name="Target">The peer it is for.</param>
 /// <param name="Bytes">Length of the text in UTF-8.</param>
 /// <param name="Outcome">Whether it was delivered.</param>
-/// <param name="Ms">From the call to its result.</param>
+/// <param name="Ms">The time from the call to its result.</param>
 internal sealed record SendEvent(
     string Origin,
     string Target,

@@ -43,7 +43,7 @@ internal sealed class SlashCommands(SlashContext context)
     }
 
     /// <summary>Runs a command.</summary>
-    /// <returns>The answer, or an <see cref="ErrorEvent"/> that says why there is none.</returns>
+    /// <returns>The result, or an <see cref="ErrorEvent"/> if the command failed.</returns>
     public async Task<ProgramEvent> RunAsync(string line, CancellationToken stop)
     {
         var (name, argument) = Split(line);

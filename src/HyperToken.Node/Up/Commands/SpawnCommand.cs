@@ -9,7 +9,7 @@ internal sealed class SpawnCommand : ISlashCommand
 
     public string Usage => "/spawn N [now]";
 
-    public string Does => "starts N more peers, each of which joins through a random live one; with 'now' while lines go on being broadcast";
+    public string Does => "starts N more peers, each joining through a random live peer; with 'now', broadcasts continue meanwhile";
 
     public CommandTiming TimingOf(string argument) => argument.EndsWith(Now, StringComparison.Ordinal) ? CommandTiming.Beside : CommandTiming.InOrder;
 

@@ -10,7 +10,7 @@ internal sealed class StatsCommand : ISlashCommand
 {
     public string Usage => "/stats";
 
-    public string Does => "sums up broadcasts, connections, traffic and memory so far";
+    public string Does => "shows statistics on broadcasts, connections, traffic and memory";
 
     public async Task<ProgramEvent> RunAsync(string argument, SlashContext context, CancellationToken stop)
     {
@@ -36,10 +36,10 @@ internal sealed class StatsCommand : ISlashCommand
 /// <param name="Contacts">Contacts in a peer's table.</param>
 /// <param name="Broadcasts">All reported broadcasts.</param>
 /// <param name="Counters">The live peers' counters by name, summed.</param>
-/// <param name="Links">What their links carry.</param>
-/// <param name="FrameErrors">Frames that could not be understood.</param>
+/// <param name="Links">The total traffic on their links.</param>
+/// <param name="FrameErrors">Frames that could not be decoded.</param>
 /// <param name="MemoryMiB">Working set of the process.</param>
-/// <param name="GcPauseSeconds">Time the process stood still to collect garbage.</param>
+/// <param name="GcPauseSeconds">The total garbage collection pause time.</param>
 internal sealed record StatsEvent(
     int Peers,
     MinAvgMax Connections,

@@ -5,7 +5,7 @@ using HyperToken.Overlay.Broadcast;
 
 namespace HyperToken.Node.Up.Events;
 
-/// <summary>A broadcast has reached everybody, or the wait for that has ended.</summary>
+/// <summary>A broadcast has reached all peers, or has timed out.</summary>
 internal sealed record BroadcastEvent(
     string Id, string Origin, int Bytes, int Delivered, int Expected, double CopiesPerPeer, Latency LatencyMs) : ProgramEvent("broadcast")
 {
@@ -15,7 +15,7 @@ internal sealed record BroadcastEvent(
     [JsonIgnore]
     public string Preview { get; init; } = "";
 
-    /// <summary>The peer that sent it, as people read it.</summary>
+    /// <summary>The display name of the publisher.</summary>
     [JsonIgnore]
     public string From { get; init; } = "";
 

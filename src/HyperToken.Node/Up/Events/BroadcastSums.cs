@@ -3,7 +3,7 @@ using HyperToken.Node.Up.Broadcasts;
 
 namespace HyperToken.Node.Up.Events;
 
-/// <summary>All broadcasts of a run together.</summary>
+/// <summary>The totals over all broadcasts of a run.</summary>
 internal sealed record BroadcastSums(int Broadcasts, double DeliveryRate, double CopiesPerPeer, double DeliveriesPerSecond)
 {
     public static BroadcastSums Of(BroadcastTotals totals) => new(

@@ -1,6 +1,6 @@
 namespace HyperToken.Node.Up.Events;
 
-/// <summary>A figure of every peer, summed up over all peers; 0 without peers.</summary>
+/// <summary>The minimum, average and maximum of a per-peer value; all 0 if there are no peers.</summary>
 internal sealed record MinAvgMax(int Min, double Avg, int Max)
 {
     public static MinAvgMax Of(IReadOnlyCollection<int> values) =>

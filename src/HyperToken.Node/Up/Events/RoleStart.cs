@@ -2,7 +2,7 @@ namespace HyperToken.Node.Up.Events;
 
 /// <summary>How long the roles of a new network took to settle.</summary>
 /// <param name="Preset">The supernode preset.</param>
-/// <param name="IsSettled">Whether they settled (see <see cref="RoleSettling"/>) before the wait ended.</param>
+/// <param name="IsSettled">Whether they settled (see <see cref="RoleSettling"/>) before the time-out.</param>
 /// <param name="Seconds">The time since the first peer was started.</param>
 internal sealed record RoleStart(string Preset, bool IsSettled, double Seconds)
 {

@@ -8,9 +8,9 @@ namespace HyperToken.Node.Up.Events;
 /// <param name="Candidates">Leaves about to become supernodes; counted among the leaves too.</param>
 /// <param name="Leaves">Peers that rely on supernodes.</param>
 /// <param name="PrimaryLeaves">Leaves per supernode that receive payloads from it.</param>
-/// <param name="StandbyLeaves">Leaves per supernode that it only tells of new messages.</param>
-/// <param name="LeavesBySupernodes">How many leaves are attached to how many supernodes; it should be 3 for all.</param>
-/// <param name="EstimatedPeers">The peers' estimates of the network's size; 0 for a peer that cannot tell.</param>
+/// <param name="StandbyLeaves">Leaves per supernode that receive only announcements of new messages from it.</param>
+/// <param name="LeavesBySupernodes">A histogram of the leaves by their number of supernodes, which should be 3 for every leaf.</param>
+/// <param name="EstimatedPeers">The peers' estimates of the network's size; 0 for a peer that has no estimate yet.</param>
 internal sealed record RoleSums(
     int Supernodes,
     int Candidates,

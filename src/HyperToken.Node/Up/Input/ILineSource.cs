@@ -8,10 +8,10 @@ internal interface ILineSource
     ValueTask<string?> ReadAsync(CancellationToken stop);
 }
 
-/// <summary>Reads lines and passes over those that cannot be used.</summary>
+/// <summary>Reads lines and skips invalid ones.</summary>
 internal static class LineSourceExtensions
 {
-    /// <summary>Waits for the next line that can be used, and reports those before it that cannot; null at the end.</summary>
+    /// <summary>Waits for the next valid line, and reports invalid lines on the way; null at the end of the input.</summary>
     public static async ValueTask<string?> ReadAsync(this ILineSource lines, Action<string> refused, CancellationToken stop)
     {
         while (true)

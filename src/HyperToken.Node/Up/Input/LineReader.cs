@@ -20,7 +20,7 @@ internal sealed class LineReader : ILineSource
     private readonly int _maxBytes;
 
     /// <param name="source">The file or pipe.</param>
-    /// <param name="maxBytes">The longest line that can be broadcast. Longer ones are refused while they are read.</param>
+    /// <param name="maxBytes">The longest line that can be broadcast. Longer ones are rejected while they are read.</param>
     public LineReader(Stream source, int maxBytes)
         : this(new TextLines(source, maxBytes), maxBytes)
     {
@@ -69,11 +69,11 @@ internal sealed class LineReader : ILineSource
         }
         catch (UnauthorizedAccessException)
         {
-            // nohup puts a file that cannot be read in the place of the terminal: there is no input.
+            // nohup replaces the terminal with an unreadable file, which means that there is no input.
         }
         catch (OperationCanceledException)
         {
-            // The program has closed its input. A line without its end is not broadcast.
+            // The program has closed its input. An incomplete last line is not broadcast.
         }
         catch (IOException unreadable)
         {

@@ -9,7 +9,7 @@ internal interface IUpOutput : IAsyncDisposable
     /// <summary>Shows how many peers have joined, until the next event.</summary>
     void Starting(StartProgress progress);
 
-    /// <summary>Shows the figures of the running network from now on.</summary>
+    /// <summary>Shows the statistics of the running network from now on.</summary>
     void Running(Func<int> livePeers, BroadcastTotals totals);
 
     /// <summary>Reports an event.</summary>

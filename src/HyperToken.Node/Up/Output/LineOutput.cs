@@ -5,7 +5,7 @@ namespace HyperToken.Node.Up.Output;
 
 /// <summary>The output for pipes and files: whole lines, and nothing that moves a cursor.</summary>
 /// <param name="events">Standard output.</param>
-/// <param name="error">Standard error, which shows how far the start has come.</param>
+/// <param name="error">Standard error, which shows the startup progress.</param>
 internal sealed class LineOutput(EventWriter events, TextWriter error) : IUpOutput
 {
     private StartTicker? _ticker;

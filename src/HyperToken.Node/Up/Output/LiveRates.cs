@@ -3,7 +3,7 @@ using HyperToken.Node.Up.Events;
 
 namespace HyperToken.Node.Up.Output;
 
-/// <summary>The live view's figures of the last broadcasts.</summary>
+/// <summary>The throughput and latency of recent broadcasts, for the live view.</summary>
 internal sealed class LiveRates
 {
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(5);

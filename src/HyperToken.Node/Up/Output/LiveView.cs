@@ -9,8 +9,8 @@ using Spectre.Console.Rendering;
 namespace HyperToken.Node.Up.Output;
 
 /// <summary>
-/// The output for a terminal: reports scroll by, and below them stand the network's figures and the line being typed. One task draws, ten times a
-/// second; all other threads only queue what is to be drawn.
+/// The output for a terminal: events scroll above the network's statistics and the line being typed. One task redraws ten times a second;
+/// all other threads only queue content for it.
 /// </summary>
 internal sealed class LiveView : IUpOutput
 {
@@ -114,7 +114,7 @@ internal sealed class LiveView : IUpOutput
             + $"{Figure.Of(_rates.DeliveriesPerSecond, "0")} deliveries/s   latency {_rates.Latency}";
     }
 
-    /// <summary>The end of what is typed, so that it stays on one line.</summary>
+    /// <summary>The end of the typed text, shortened to fit on one line.</summary>
     private string Tail(string typed)
     {
         var room = Math.Max(8, _console.Profile.Width - 4);

@@ -1,6 +1,6 @@
 namespace HyperToken.Node.Up.Output;
 
-/// <summary>Writes every two seconds to standard error how many peers have joined.</summary>
+/// <summary>Writes the number of joined peers to standard error every two seconds.</summary>
 internal sealed class StartTicker(StartProgress progress, TextWriter error) : IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
