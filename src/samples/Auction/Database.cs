@@ -5,7 +5,7 @@ namespace Auction;
 /// <param name="Bidder">The user who has made that bid, or null.</param>
 internal sealed record Lot(string Name, int Price, string? Bidder = null);
 
-/// <param name="Query">Counts the database's queries, so that the page can show when a cache has saved one.</param>
+/// <param name="Query">The sequence number of the database query, so that the page can show cache hits.</param>
 /// <param name="Lots">All lots.</param>
 internal sealed record Listing(int Query, Lot[] Lots);
 
@@ -22,7 +22,7 @@ internal sealed class Database
             return new Listing(++_queries, [.. _lots]);
     }
 
-    /// <summary>Stores a bid, and returns the one that it has beaten. Returns null if it is too low, or the lot does not exist.</summary>
+    /// <summary>Stores a bid and returns the previous one. Returns null if the bid is too low or the lot does not exist.</summary>
     public Lot? TryBid(Lot bid)
     {
         lock (_lock)

@@ -5,10 +5,10 @@ using HyperToken.Overlay.Identity;
 
 namespace Nullifier;
 
-/// <summary>Something that can be spent once. Its nullifier is a key that the owner claims to spend it.</summary>
+/// <summary>A coin that can be spent once. To spend it, the owner claims a key called its nullifier.</summary>
 internal sealed class Coin
 {
-    /// <summary>How long a claim must last. Nobody keeps one for longer than 366 days, so shops must not take older coins.</summary>
+    /// <summary>How long a claim must last. Claims expire after at most 366 days, so shops must not accept older coins.</summary>
     public static readonly TimeSpan Lifetime = TimeSpan.FromDays(365);
 
     /// <summary>The hash of a secret, so nobody else can claim it before the coin is spent.</summary>

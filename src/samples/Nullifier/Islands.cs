@@ -10,7 +10,7 @@ namespace Nullifier;
 /// <summary>Four nodes of a cluster in this process, two on each of two islands. The cable between the islands can break.</summary>
 internal sealed class Islands : IAsyncDisposable
 {
-    /// <summary>With trttl, a test tool of Akka.Remote, nodes can drop all that they send to each other. The short times end the sample sooner.</summary>
+    /// <summary>trttl is Akka.Remote's throttling test adapter, which can drop all traffic between nodes. The short intervals speed up the sample.</summary>
     private const string Config = """
         akka { loglevel = OFF, stdout-loglevel = OFF, actor.provider = cluster }
         akka.remote.dot-netty.tcp { hostname = 127.0.0.1, port = 0, applied-adapters = [trttl] }

@@ -6,17 +6,17 @@ using HyperToken.Peers;
 
 namespace Nullifier;
 
-/// <summary>Takes each coin once, and hears of coins that were spent again elsewhere.</summary>
+/// <summary>Accepts each coin once, and is notified of double spending.</summary>
 internal sealed class Shop(string name, HyperTokenPeer peer)
 {
     private readonly SemaphoreSlim _told = new(0);
 
-    /// <summary>The coins that this shop has taken. Their owner may make the same claim again.</summary>
+    /// <summary>The coins that this shop has accepted. Repeating a claim is not a contradiction, so the shop must detect that itself.</summary>
     private readonly HashSet<PeerId> _taken = [];
 
     public Task OpenAsync() => peer.SubscribeAsync(happened =>
     {
-        // The claims prove it: their author has signed both.
+        // The two claims prove the double spending, because their author signed both.
         if (happened is ClaimsContradicted { First: var first, Second: var second })
         {
             Console.WriteLine($"  {name} is told: {first.Author.ShortId} has spent a coin at {string.Join(" and at ", new[] { PayeeOf(first), PayeeOf(second) }.Order())}.");
@@ -24,12 +24,12 @@ internal sealed class Shop(string name, HyperTokenPeer peer)
         }
     });
 
-    /// <summary>Waits until the shop is told of the next coin that was spent twice.</summary>
+    /// <summary>Waits for the next notification of double spending; false on time-out.</summary>
     public Task<bool> IsToldAsync() => _told.WaitAsync(TimeSpan.FromMinutes(2));
 
     /// <summary>
-    /// Has a customer pay. The coin is good if nobody knows another claim for it, and enough peers keep this one for as long as shops take
-    /// the coin.
+    /// Takes a customer's payment. The coin is valid if no peer knows another claim for it, and enough peers store this claim for the
+    /// lifetime of the coin.
     /// </summary>
     public async Task SellAsync(Coin coin, KeyPair customer)
     {

@@ -2,7 +2,7 @@ using HyperToken;
 
 namespace Shop;
 
-/// <summary>Bills each order on one of the nodes. Returning confirms the order, and after an exception it comes again.</summary>
+/// <summary>Bills each order on one of the nodes. Returning confirms the order. After an exception, the order is redelivered.</summary>
 internal sealed class Billing(PriceList prices, Ledger ledger) : ITopicHandler<Order>
 {
     public const string Group = "billing";
@@ -10,9 +10,9 @@ internal sealed class Billing(PriceList prices, Ledger ledger) : ITopicHandler<O
     public static readonly SubscriptionOptions<Order> Options = new()
     {
         Group = Group,
-        OrderBy = order => order.Customer,      // one customer's orders in turn, different customers side by side
-        MaxAttempts = 3,                        // then the order is parked, and its customer's next ones go on
-        OnGap = Console.WriteLine,              // orders that nobody keeps any more
+        OrderBy = order => order.Customer,      // one customer's orders in sequence, different customers in parallel
+        MaxAttempts = 3,                        // then the order is parked, and its customer's later orders continue
+        OnGap = Console.WriteLine,              // reports missed orders that no peer retains
     };
 
     public async Task HandleAsync(Confirmable<Order> message, CancellationToken cancellationToken)

@@ -2,7 +2,7 @@ using HyperToken;
 
 namespace Shop;
 
-/// <summary>Records every order on this node. Its subscription has a name, so it also gets those that came while it was away.</summary>
+/// <summary>Records every order on this node. The subscription is named, so it also receives orders published while the node was down.</summary>
 internal sealed class Journal(IConfiguration settings) : ITopicHandler<Order>
 {
     public static readonly SubscriptionOptions<Order> Options = new() { Name = "journal", OnGap = Console.WriteLine };

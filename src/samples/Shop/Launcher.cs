@@ -5,10 +5,10 @@ using System.Security.Cryptography;
 
 namespace Shop;
 
-/// <summary>Starts every process of the shop on this machine, and ends them in order. In production a container platform does that.</summary>
+/// <summary>Starts every process of the shop on this machine, and shuts them down gracefully. In production a container platform does that.</summary>
 internal static class Launcher
 {
-    /// <summary>Tells a process that the launcher has started it.</summary>
+    /// <summary>Marks a process that the launcher has started.</summary>
     public const string Flag = "--launched=true";
 
     private static readonly string Secret = Convert.ToHexString(RandomNumberGenerator.GetBytes(16));
@@ -31,7 +31,7 @@ internal static class Launcher
         List<Process> processes = [];
         try
         {
-            // The others join the cluster through the first node. If they came before it, they would try again only after some seconds.
+            // The other nodes join the cluster through the first node. If they started before it, they would retry only after some seconds.
             processes.Add(StartNode(0, clusterPort: port + 3));
             await ReadyAsync(urls[0], stop.Token);
             processes.Add(StartNode(1, clusterPort: 0));

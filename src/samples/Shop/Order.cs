@@ -4,16 +4,16 @@ using HyperToken.Topics;
 
 namespace Shop;
 
-/// <summary>The processes of the shop tell each other that somebody has ordered an article, or that the warehouse has packed it.</summary>
+/// <summary>Published when a customer orders an article, and again when the warehouse has packed it.</summary>
 internal sealed record Order(Guid Id, string Article, string Customer, string TakenBy, bool IsPacked = false) : IShopEvent
 {
     public const string Topic = "orders";
 
-    /// <summary>Has the time, because a container's log notes only when it has read a line.</summary>
+    /// <summary>Includes a timestamp, because a container's log records only when a line was collected.</summary>
     public static string Describe(Confirmable<Order> message) =>
         $"order {message.Message.Id} at {DateTime.UtcNow:O}{(message.MayBeRepeated ? ", perhaps again" : "")}";
 
-    /// <summary>Tells everybody: actors get this object, and browsers, which cannot read .NET objects, get it as JSON.</summary>
+    /// <summary>Publishes the order as an object for subscribers, and as JSON for browsers, which cannot read .NET objects.</summary>
     public async Task AnnounceAsync(HyperTokenPeer peer, HyperTokenTopics topics)
     {
         await topics.PublishAsync(Topic, this);

@@ -3,7 +3,7 @@ using HyperToken.Clustering;
 
 namespace Shop;
 
-/// <summary>Hears of all orders, whichever node has taken them, and remembers the latest for pages that are opened later. Every node has one.</summary>
+/// <summary>Receives the orders of all nodes, and keeps the latest for pages that are opened later. Runs on every node.</summary>
 internal sealed class OrderBook : ReceiveActor
 {
     private readonly Queue<Order> _heard = [];
@@ -22,6 +22,6 @@ internal sealed class OrderBook : ReceiveActor
 
     protected override void PreStart() => ClusterPeer.Of(Context.System).Topics.Subscribe(Order.Topic, Self);
 
-    /// <summary>Asks for what it remembers.</summary>
+    /// <summary>Requests the latest orders.</summary>
     public sealed record Recall;
 }

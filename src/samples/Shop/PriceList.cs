@@ -3,13 +3,13 @@ using HyperToken;
 
 namespace Shop;
 
-/// <summary>Tells all nodes the new price of an article.</summary>
+/// <summary>Published when the price of an article changes.</summary>
 internal sealed record Price(string Article, decimal Amount) : IShopEvent
 {
     public const string Topic = "prices";
 }
 
-/// <summary>This node's copy of the prices. It handles them without a group, so every node gets every change.</summary>
+/// <summary>This node's copy of the prices. It subscribes without a group, so every node gets every change.</summary>
 internal sealed class PriceList : ITopicHandler<Price>
 {
     private readonly ConcurrentDictionary<string, decimal> _prices = new() { ["Tea"] = 3, ["Bread"] = 2, ["Cake"] = 4, ["Flowers"] = 12 };

@@ -5,7 +5,7 @@ if (args is not ["service" or "warehouse", ..])
 
 using IHost host = args[0] == "service" ? Service.Create(args) : Warehouse.Create(args);
 
-// The launcher holds the other end of the input. It closes it to end this process, and the system does so if the launcher is killed.
+// The launcher stops this process by closing its standard input. If the launcher is killed, the operating system closes it.
 if (args.Contains(Launcher.Flag))
 {
     _ = Task.Run(() =>

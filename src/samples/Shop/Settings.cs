@@ -5,7 +5,7 @@ namespace Shop;
 /// <summary>Reads the settings that differ between the launcher and the container platforms.</summary>
 internal static class Settings
 {
-    /// <summary>Makes a setting of each file of a container's secrets, and keeps requests and probes out of the log.</summary>
+    /// <summary>Loads each secret file of the container as a setting, and keeps requests and probes out of the log.</summary>
     public static void AddShopDefaults(this ConfigurationManager settings) => settings
         .AddKeyPerFile(settings["secrets"] ?? "/run/secrets", optional: true)
         .AddInMemoryCollection(
@@ -19,7 +19,7 @@ internal static class Settings
         (settings[name] ?? throw new InvalidOperationException($"The shop needs the setting '{name}'."))
         .Split([' ', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
 
-    /// <summary>Returns HOCON with the network secret. While it changes, its file has the old and the new one.</summary>
+    /// <summary>Returns HOCON with the network secret. During a rotation, the file contains both the old and the new secret.</summary>
     public static string SecretHocon(this IConfiguration settings) =>
         $"hypertoken.network-secret = {JsonSerializer.Serialize(settings.Words("network-secret"))}";
 
@@ -28,9 +28,9 @@ internal static class Settings
     {
         var (host, port, seeds) = (settings["cluster-host"] ?? "127.0.0.1", settings["cluster-port"] ?? "4053", settings.Words("seeds"));
 
-        // The first seed node forms a cluster when all others answer that they have none, or after this time. When it has
-        // restarted, they often cannot answer within the default of 5 s, and there would be two clusters for good.
-        // For the other nodes, this is the pause between their attempts to join.
+        // The first seed node forms a cluster when all other seed nodes respond that they are in none, or after this time-out. After it
+        // restarts, they often cannot respond within the default of 5 s, which would leave two clusters permanently. For the other nodes,
+        // this is the interval between join attempts.
         var seedTimeout = seeds[0] == $"{host}:{port}" ? "365 d" : "5 s";
         return $$"""
             akka.actor.provider = cluster
@@ -38,8 +38,8 @@ internal static class Settings
             akka.cluster.seed-nodes = {{JsonSerializer.Serialize(seeds.Select(seed => $"akka.tcp://shop@{seed}"))}}
             akka.cluster.seed-node-timeout = {{seedTimeout}}
 
-            # A restarted node and its cluster dial each other at once. If they share connections, one side may then write to a
-            # connection that the other no longer reads (akka/akka-core #24393). A node that stays out all the same starts again.
+            # A restarted node and its cluster dial each other simultaneously. If they share connections, one side may then write to a
+            # connection that the other no longer reads (akka/akka-core #24393). A node that still cannot join restarts.
             akka.remote.use-passive-connections = off
             akka.cluster.shutdown-after-unsuccessful-join-seed-nodes = 2 m
             """;

@@ -8,7 +8,7 @@ using HyperToken.Topics;
 
 namespace Shop;
 
-/// <summary>Packs what is ordered. It is outside the cluster, and takes part through the nodes' web servers.</summary>
+/// <summary>Packs the orders. The warehouse is outside the cluster, and joins the overlay through the nodes' web servers.</summary>
 internal static class Warehouse
 {
     public static IHost Create(string[] args)
@@ -20,7 +20,7 @@ internal static class Warehouse
             .AddHocon($$"""
                 akka.loglevel = ERROR
                 {{settings.SecretHocon()}}
-                hypertoken.broadcast.catch-up = on      # hear of orders that were taken before it came
+                hypertoken.broadcast.catch-up = on      # also receive orders published before this peer joined
                 """, HoconAddMode.Prepend)
             .WithHyperion<IShopEvent>()
             .AddStartup(async (system, _) =>

@@ -35,7 +35,7 @@ async function load(hub) {
  * @param {Lot} lot
  */
 function show(hub, lot) {
-    // Bids on different nodes may overtake each other, and the list.
+    // Bids from different nodes may arrive out of order, or before an older list of lots.
     if (lots.get(lot.name)?.price > lot.price) return;
 
     lots.set(lot.name, lot);
