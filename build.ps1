@@ -15,7 +15,7 @@
 param(
     [ValidateSet('build', 'test', 'specs', 'bench', 'pack')]
     [string] $Task = 'build',
-    # Has no effect any more; calls that pass it go on working.
+    # Ignored. Accepted for compatibility with existing scripts.
     [string] $AkkaEngine,
     [string] $AkkaVersion,
     [string] $Configuration = 'Release',

@@ -1,12 +1,11 @@
 # Build it from the root of the repository: docker build -f docker/Dockerfile -t hypertoken .
 
-# The compiler runs on the builder's own architecture, whatever the image is for: emulating another one takes many
-# times as long.
+# Build on the builder's native architecture, whatever the target is: emulation is many times slower.
 FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 ARG TARGETARCH
 
-# The version comes from git, whose history is not in here. MSBuild reads this variable instead; empty means the next
-# version's first draft.
+# The version normally comes from the git history, which is not in the build context. MSBuild reads this variable instead. If it is empty,
+# the version is the first pre-release of the next version.
 ARG MinVerVersionOverride
 
 # true adds the option --pbm. It needs Petabridge.Cmd, which not every package feed has.
@@ -19,11 +18,11 @@ RUN dotnet publish src/HyperToken.Node -c Release -a $TARGETARCH --self-containe
 FROM mcr.microsoft.com/dotnet/aspnet:10.0-noble-chiseled
 COPY --from=build /app /app
 
-# A new volume that is mounted here takes over the owner, so that the peer can save its key in it.
+# A new volume mounted here inherits this owner, so that the peer can save its key in it.
 COPY --from=build --chown=$APP_UID /data /data
 WORKDIR /data
 
-# HYPERTOKEN_LISTEN: nobody outside the container could reach the usual default, 127.0.0.1.
+# HYPERTOKEN_LISTEN: the usual default, 127.0.0.1, is unreachable from outside the container.
 # DOTNET_gcServer: a heap for each core of the machine is too much for a container with one peer.
 ENV PATH=/app:$PATH \
     HYPERTOKEN_LISTEN=0.0.0.0:3000 \

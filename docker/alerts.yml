@@ -1,4 +1,4 @@
-# Alerts for Prometheus, each with its remedy. They expect a scrape and an evaluation every 15 s or sooner.
+# Prometheus alerts, each with its remedy. They need scrape and evaluation intervals of 15 s or less.
 # Their tests: promtool test rules docker/alerts.test.yml
 groups:
   - name: hypertoken
@@ -17,7 +17,7 @@ groups:
           summary: "{{ $labels.instance }} has no link to any other peer"
           description: "Check that it reaches the addresses of --join, and has the network's secret."
 
-      # Peers have lost neighbours which Prometheus still reaches, and which have not restarted since. The sizes of the pieces do not matter.
+      # Peers have lost neighbours that Prometheus still reaches and that have not restarted. Detects partitions of any size.
       - alert: HyperTokenPartition
         expr: >-
           count by (job) (
@@ -31,9 +31,9 @@ groups:
           summary: "Peers that run have stopped hearing each other"
           description: "Mend the connection between them within two minutes, and nothing is lost. 'hypertoken status' lists the other side as missing."
 
-      # For pieces that have never met, or have forgotten each other.
-      # The estimates of small networks are exact. Those of large ones differ by some percent.
-      # In pieces of about the same size the estimates agree, but Prometheus reaches twice as many peers as they see.
+      # Detects partitions whose sides have never been connected, or have dropped each other's contacts.
+      # Size estimates are exact in small networks, and differ by a few percent in large ones.
+      # If both sides have about the same size, their estimates agree, but Prometheus reaches twice as many peers as they estimate.
       - alert: HyperTokenSplit
         expr: >-
           max by (job) (hypertoken_network_peers) > 1.5 * min by (job) (hypertoken_network_peers)
@@ -43,7 +43,7 @@ groups:
           summary: "Some peers see only a part of the network: it may be in pieces"
           description: "Name a peer of each side in --join. Separate networks need separate job names."
 
-      # A peer does not receive what it publishes itself.
+      # Add published messages, because a peer does not receive its own broadcasts.
       - alert: HyperTokenMissesMessages
         expr: >-
           (rate(hypertoken_broadcast_delivered_total[5m]) + rate(hypertoken_broadcast_published_total[5m]))
@@ -81,7 +81,7 @@ groups:
           summary: "Clients of {{ $labels.instance }} read too slowly and miss {{ $value | humanize }} messages a second"
           description: "'hypertoken status --clients' shows who. Publish less, or raise relay.queue. Only hypertoken.js fetches what was dropped."
 
-      # Without a log file, messages are kept for two minutes.
+      # Without a log file, messages are retained for two minutes.
       - alert: HyperTokenSubscriptionBehind
         expr: hypertoken_subscription_delay_seconds > 30
         for: 30s
@@ -118,7 +118,7 @@ groups:
           summary: "Subscription {{ $labels.hypertoken_subscription }} has {{ $value }} parked messages"
           description: "'hypertoken subscriptions failed NAME' shows them. Retry or skip them before the log forgets them."
 
-      # A restart takes less than this. Without a log file, messages are kept for two minutes.
+      # One minute allows for a restart. Without a log file, messages are retained for two minutes.
       - alert: HyperTokenSubscriptionUnattended
         expr: hypertoken_subscription_unattended > 0
         for: 1m
@@ -157,7 +157,7 @@ groups:
           summary: "The disk under the {{ $labels.hypertoken_file }} of {{ $labels.instance }} is nearly full"
           description: "Make room there. No restart is needed."
 
-      # Lower the limit if your certificates are valid for less than a month.
+      # Lower the threshold if your certificates are valid for less than a month.
       - alert: HyperTokenCertificateEnds
         expr: hypertoken_certificate_remaining_days < 14
         annotations:

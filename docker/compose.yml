@@ -1,4 +1,4 @@
-# Two relays, five peers and a Prometheus that watches them: docker compose -f docker/compose.yml up
+# Two relays, five peers and a Prometheus that monitors them: docker compose -f docker/compose.yml up
 name: hypertoken
 
 x-node: &node
@@ -21,7 +21,7 @@ services:
       --admin 0.0.0.0:9100 --admin-token-file /run/secrets/admin-token
     ports: ["127.0.0.1:3000:3000", "127.0.0.1:9100:9100"]
     environment:
-      # Clients outside need another address than the relays have among themselves.
+      # Clients outside Docker cannot use the address at which the relays reach each other.
       HYPERTOKEN__RELAY__ADDRESS: ws://127.0.0.1:3000
 
   relay2:
@@ -48,8 +48,7 @@ services:
     volumes: ["./prometheus.yml:/etc/prometheus/prometheus.yml:ro"]
     secrets: [admin-token]
 
-# Examples, good for a network that only this machine reaches. Write your own into these files before you open a port to
-# others.
+# Example secrets, safe only while no other machine can reach the network. Replace them before you expose a port.
 secrets:
   network-secret:
     file: secrets/network-secret

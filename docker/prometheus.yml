@@ -7,7 +7,7 @@ scrape_configs:
     authorization:
       credentials_file: /run/secrets/admin-token
     dns_sd_configs:
-      # Docker answers with the addresses of all containers of a service, so peers that are added later are found, too.
+      # Docker's DNS returns all containers of a service, so peers that are added later are discovered too.
       - names: [relay1, relay2, peer]
         type: A
         port: 9100

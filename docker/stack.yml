@@ -2,7 +2,7 @@
 version: "3.9"
 
 x-environment: &environment
-  # Each task is in several networks. Others find it by its name in this one.
+  # A task is attached to several networks. Other peers resolve its name in the overlay network.
   HYPERTOKEN_ADVERTISE: "ws://{{.Task.Name}}:3000/overlay"
   # For the peer, and for 'docker exec … hypertoken status'.
   HYPERTOKEN_ADMIN_TOKEN_FILE: /run/secrets/admin-token
@@ -17,11 +17,11 @@ x-node: &node
   configs:
     - source: settings
       target: /etc/hypertoken.conf
-  # Time to leave the network in order. Docker kills what takes longer.
+  # Time for a graceful shutdown, after which Docker kills the container.
   stop_grace_period: 20s
 
 x-update: &update
-  # One after the other, and the next only when the one before is healthy. A version that does not start is taken back.
+  # Update one task at a time, and wait until it is healthy. Roll back a version that does not start.
   parallelism: 1
   delay: 5s
   monitor: 20s
@@ -36,7 +36,7 @@ services:
       --admin 0.0.0.0:9100
     environment:
       <<: *environment
-      # Pages turn to this address when their relay is gone. Behind a load balancer, write that one's.
+      # Clients fail over to this address when their relay is down. Behind a load balancer, use the load balancer's address.
       HYPERTOKEN__RELAY__ADDRESS: "ws://{{.Node.Hostname}}:3000"
     ports:
       # Clients connect to the machines themselves. The routing mesh would hide their addresses.
@@ -74,7 +74,7 @@ configs:
     name: hypertoken-settings-${SETTINGS_VERSION:-1}
     file: ../hocon/swarm.conf
 
-# Examples. Write your own into these files before you open a port to others. Swarm never changes a secret, so each version has a name.
+# Example secrets. Replace them before you expose a port. Swarm secrets are immutable, so each version has its own name.
 secrets:
   network-secret:
     name: hypertoken-network-secret-${SECRETS_VERSION:-1}

@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
-# Tries docker/stack.yml on a swarm of three Docker engines on this machine. It checks by messages, not by what Docker says.
+# Tests docker/stack.yml on a swarm of three Docker engines on this machine. It verifies message delivery, not Docker's status.
 # Needs root, and installs Docker if there is none.
-#   sudo docker/test-swarm.sh               makes an image with the .NET SDK
-#   sudo docker/test-swarm.sh IMAGE.tar     takes one that 'docker save hypertoken' has written
+#   sudo docker/test-swarm.sh               builds an image with the .NET SDK
+#   sudo docker/test-swarm.sh IMAGE.tar     uses an image from 'docker save hypertoken'
 set -euo pipefail
 cd "$(dirname "$0")/.."
 source docker/testbed/machines.sh
 source docker/testbed/images.sh
 source docker/testbed/swarm.sh
 
-# A peer outside the stack on each machine. It says numbered lines, and writes down what it hears.
+# Each machine runs a "speaker": a peer outside the stack that broadcasts numbered lines and logs the lines it receives.
 start_speaker() {
     local n=$1
     mkfifo "$work/say$n"
@@ -30,7 +30,7 @@ speak() {
     done
 }
 
-# Whether every speaker has heard every line of the others once.
+# Whether every speaker has received every line of the other speakers once.
 all_heard() {
     local n m
     for n in "${machines[@]}"; do
@@ -47,7 +47,7 @@ check() {
     say "$1: all three machines have heard all $((lines * 2)) lines of the others, each once"
 }
 
-# Asks any relay. After an update they may run on other machines than before.
+# Queries any relay. An update may move the relays to other machines.
 status() {
     local n relay
     for n in "${machines[@]}"; do
@@ -59,7 +59,7 @@ are_peers() {
     [ "$(status --json | grep -o '"peers":[0-9]*' | cut -d: -f2)" -eq "$1" ] || { status; on 1 service ls; false; }
 }
 
-# Whether a relay names only machines to its clients, who cannot resolve the names of tasks.
+# Whether the relays advertise only machine names to their clients, which cannot resolve task names.
 names_machines() {
     local n
     for n in "${machines[@]}"; do

@@ -1,4 +1,4 @@
-# The relays, and the way of clients to them. README.md says why each line is there.
+# The relays, and the Service and Ingress for their clients. README.md says why each line is there.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

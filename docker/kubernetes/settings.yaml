@@ -20,7 +20,7 @@ data:
   hypertoken.conf: |
     akka.loglevel = info
     hypertoken {
-      # The address of the Ingress. Clients cannot reach those of the pods.
+      # The address of the Ingress. Clients cannot reach pod addresses.
       relay.address = "wss://relay.example"
 
       # The network of your pods, from which the Ingress connects.

@@ -2,12 +2,12 @@
 FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 ARG TARGETARCH
 
-# true builds pbm's port in. It needs Petabridge.Cmd, which not every package feed has.
+# true adds the pbm endpoint. It needs Petabridge.Cmd, which not every package feed has.
 ARG PetabridgeCmd=false
 WORKDIR /source
 COPY . .
 
-# The command hypertoken is there for the health check, and to ask for the status.
+# The image includes the hypertoken command for the health check and for 'hypertoken status'.
 RUN dotnet publish src/samples/Shop -c Release -a $TARGETARCH --self-contained false -p:PetabridgeCmd=$PetabridgeCmd -o /shop \
     && dotnet publish src/HyperToken.Node -c Release -a $TARGETARCH --self-contained false -o /app \
     && mkdir /data
@@ -16,10 +16,10 @@ FROM mcr.microsoft.com/dotnet/aspnet:10.0-noble-chiseled
 COPY --from=build /shop /shop
 COPY --from=build /app /app
 
-# A new volume that is mounted here takes over the owner, so that the node can create its log file.
+# A new volume mounted here inherits this owner, so that the node can create its log file.
 COPY --from=build --chown=$APP_UID /data /data
 
-# ASP.NET Core watches its working directory for changed settings, so that is not the folder of the log file.
+# ASP.NET Core watches its working directory for changed settings, so keep the log file out of that directory.
 WORKDIR /shop
 ENV PATH=/app:$PATH \
     HYPERTOKEN_LISTEN=0.0.0.0:8080 \
@@ -27,6 +27,6 @@ ENV PATH=/app:$PATH \
 EXPOSE 8080
 USER $APP_UID
 
-# Swarm adds a task to its DNS only when it is healthy, and a node needs its name to join. So this asks /health, not /ready.
+# Swarm adds a task to its DNS only when it is healthy, and a node needs its name to join. So this checks /health, not /ready.
 HEALTHCHECK --interval=5s --timeout=10s --start-period=60s CMD ["hypertoken", "health"]
 ENTRYPOINT ["/shop/Shop"]

@@ -8,7 +8,7 @@ x-container: &container
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   secrets: [network-secret, admin-token]
-  # A node that the cluster has downed ends with exit code 0, and has to start again.
+  # A node that the cluster has downed exits with code 0, and must be restarted.
   restart: unless-stopped
   stop_grace_period: 45s
   mem_limit: 512m
@@ -68,7 +68,7 @@ volumes:
   node2:
   node3:
 
-# Examples. Write your own into these files before you open a port to others.
+# Example secrets. Replace them before you expose a port.
 secrets:
   network-secret:
     file: ../secrets/network-secret

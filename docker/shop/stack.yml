@@ -45,7 +45,7 @@ networks:
 volumes:
   data:
 
-# Examples. Write your own into these files before you open a port to others. Swarm never changes a secret, so each version has a name.
+# Example secrets. Replace them before you expose a port. Swarm secrets are immutable, so each version has its own name.
 secrets:
   network-secret:
     name: shop-network-secret-${SECRETS_VERSION:-1}

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Tries kubernetes.yaml, and then the manifests in docker/kubernetes, on a Kubernetes of four nodes on this machine.
+# Tests kubernetes.yaml, and then the manifests in docker/kubernetes, on a four-node Kubernetes cluster on this machine.
 # Needs root, the .NET SDK, and the programs that README.md names.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -14,7 +14,7 @@ in_a_node() { kube exec shop-0 -- "$@"; }
 machine_of() { kube get pod "$1" -o 'jsonpath={.spec.nodeName}' | sed 's/machine//'; }
 scale() { kube scale statefulset shop --replicas "$1" > /dev/null; }
 
-# use_namespace NAME: its pods have to meet the restricted Pod Security Standard.
+# use_namespace NAME: creates and selects a namespace that enforces the restricted Pod Security Standard.
 use_namespace() {
     kube create namespace "$1" > /dev/null
     kube label namespace "$1" pod-security.kubernetes.io/enforce=restricted > /dev/null
@@ -23,7 +23,7 @@ use_namespace() {
 
 write_secret() { kube create secret generic "$1" --from-file "$secrets" --dry-run=client -o yaml | kube apply -f - > /dev/null; }
 
-# apply FILE…: the test's images have a tag, because Kubernetes would try to pull the latest.
+# apply FILE…: applies manifests with the image tag 'test', because Kubernetes would try to pull 'latest'.
 apply() { sed -s -E -e 's/^( +image: [a-z]+)$/\1:test/' -e '$a ---' "$@" | kube apply -f - > /dev/null; }
 
 update() {
@@ -38,7 +38,7 @@ kill_a_node() {
     kill -9 $(find $(cgroup_roots | sed "s|\$|/$net$(machine_of shop-0)|") -path "*/${container##*/}/cgroup.procs" -exec cat {} + | sort -u)
 }
 
-# A local volume stays on its machine. Without the claim, the pod starts on the spare machine with an empty one.
+# A local volume is bound to its machine. Deleting the volume claim lets the pod start on the spare machine with an empty volume.
 drain_a_machine() {
     local machine
     machine=machine$(machine_of shop-1)

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Tries stack.yml on a swarm of four Docker engines on this machine. Needs root and the .NET SDK, and installs Docker if there is none.
+# Tests stack.yml on a swarm of four Docker engines on this machine. Needs root and the .NET SDK, and installs Docker if there is none.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source docker/testbed/machines.sh

@@ -1,14 +1,15 @@
-# Sends orders to a deployed shop while its operator, and bad luck, work on it. Sourced by bash, after testbed/machines.sh.
+# Sends orders to a deployed shop during updates, scaling and injected faults. Sourced by bash, after testbed/machines.sh.
+# The "judge" is the program that verifies from the logs that every accepted order was billed and recorded.
 # The script of a platform defines these functions:
-#   shop_addresses        prints the addresses that take orders
+#   shop_addresses        prints the addresses that accept orders
 #   container_logs        prints the paths of the log files of the shop's containers
-#   in_a_node COMMAND…    runs a command in a node that is never taken away
-#   update                replaces all containers with a rolling update, and waits for its end
+#   in_a_node COMMAND…    runs a command in a node that is never removed
+#   update                replaces all containers with a rolling update, and waits until it completes
 #   scale COUNT           sets the number of nodes
 #   kill_a_node           kills a node's process
-#   drain_a_machine       drains a machine, deletes its node's volume, and lets it work again
+#   drain_a_machine       drains a machine, deletes its node's volume, and returns the machine to service
 #   cut_off_a_machine SECONDS
-#   apply_secrets         rolls out the files in $secrets, and waits for the end
+#   apply_secrets         rolls out the files in $secrets, and waits until the rollout completes
 secrets=$work/secrets
 mkdir "$secrets" "$work/logs/containers"
 : > "$work/logs/orders"
@@ -17,7 +18,7 @@ openssl rand -hex 32 > "$secrets/admin-token"
 
 now() { date -u +%FT%T.%6NZ; }
 
-# note EVENT NODE: tells the judge what the logs cannot show.
+# note EVENT NODE: records an event that the judge cannot see in the container logs.
 note() { echo "$(now) $*" >> "$work/logs/events"; }
 
 build_judge() {
@@ -25,7 +26,7 @@ build_judge() {
         || fail "the judge cannot be built: $(tail -n 5 "$work/logs/build")"
 }
 
-# Platforms delete the log of a container together with it. A second name for the file keeps it.
+# Platforms delete a container's log together with the container. A hard link preserves the file.
 keep_logs() {
     local file
     while sleep 1; do
@@ -35,7 +36,7 @@ keep_logs() {
     done
 }
 
-# One order after the other, so that the judge knows the order in which each node has accepted them.
+# Sends orders one at a time, so that the judge knows the sequence in which each node accepted them.
 send_orders() {
     local address began answer
     while sleep 0.2; do
@@ -47,7 +48,7 @@ send_orders() {
     done
 }
 
-# has_members COUNT: whether the cluster has so many members, and all are up and reachable.
+# has_members COUNT: whether the cluster has COUNT members, and all are up and reachable.
 has_members() {
     in_a_node hypertoken inspect 127.0.0.1:9100 cluster --json | tr -d ' ' | tee "$work/members"
     grep -q '"unreachable":0' "$work/members" &&
@@ -65,10 +66,10 @@ with_restart() {
     until_ok 300 "$1: a new process that joins" has_more_joins "$before"
 }
 
-# take_orders NODES LINE: whether so many nodes have accepted an order after a line of the list.
+# take_orders NODES LINE: whether NODES different nodes have accepted an order after line LINE of the order log.
 take_orders() { [ "$(tail -n "+$(($2 + 1))" "$work/logs/orders" | grep -o '"takenBy":"[^"]*"' | sort -u | wc -l)" -eq "$1" ]; }
 
-# Whether a page gets an order that the warehouse has packed. curl prints the frames of the WebSocket as they come.
+# Whether a page receives an order that the warehouse has packed. curl prints the WebSocket frames as they arrive.
 page_hears_the_warehouse() {
     local key
     key=$(openssl rand -base64 16)
@@ -81,7 +82,7 @@ judge() {
     dotnet tests/HyperToken.Akka.Tests.MultiNode/bin/Release/net10.0/HyperToken.Akka.Tests.MultiNode.dll --judge-shop "$work/logs" "$1"
 }
 
-# check STEP [NODES]: waits until the cluster is whole, and until every order that was accepted by then is billed and recorded.
+# check STEP [NODES]: waits until the cluster is complete, and until every order that was accepted by then is billed and recorded.
 check() {
     until_ok 300 "$1: a cluster of ${2:-3} nodes" has_members "${2:-3}"
     until_ok 120 "$1: each node takes orders" take_orders "${2:-3}" "$(wc -l < "$work/logs/orders")"
@@ -90,7 +91,7 @@ check() {
     say "$1: $(cat "$work/attempt")"
 }
 
-# The three steps of docs/security.md.
+# Rotates the network secret in the three steps of docs/security.md.
 change_secret() {
     local old new lines
     old=$(cat "$secrets/network-secret")

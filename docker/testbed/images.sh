@@ -1,4 +1,4 @@
-# Makes images without a registry, from this machine's .NET and libraries. They have the paths and settings of the two Dockerfiles.
+# Builds images without a registry, from this machine's .NET and libraries. They have the paths and settings of the two Dockerfiles.
 # Sourced by bash, after machines.sh.
 
 publish() { dotnet publish "$1" -c Release -o "$work/root$2" -v quiet --nologo || fail "dotnet publish $1"; }

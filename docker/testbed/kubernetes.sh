@@ -1,4 +1,5 @@
-# Makes a Kubernetes cluster of the machines. Its control plane and DNS run at the switch. Sourced by bash, after machines.sh.
+# Builds a Kubernetes cluster on the machines. The control plane and DNS run in the switch's network namespace. Sourced by bash, after
+# machines.sh.
 require etcd kube-apiserver kube-controller-manager kube-scheduler kube-proxy kubelet kubectl coredns containerd iptables openssl
 require /usr/lib/cni/bridge
 cgroup_roots() { awk '$3 ~ /^cgroup/ && $2 ~ "^/sys/fs/cgroup" { print $2 }' /proc/mounts; }
@@ -33,12 +34,12 @@ start_control_plane() {
         --service-account-private-key-file "$work/accounts.key" --root-ca-file "$work/certs/apiserver.crt"
     run_at_switch kube-scheduler --kubeconfig "$KUBECONFIG" --leader-elect=false --secure-port 0
 
-    # Only the script calls services by their address. The options keep kube-proxy from changing settings of the whole kernel.
+    # Only the script calls services by their address. The options keep kube-proxy from changing kernel-wide settings.
     outside ip route add 10.96.0.0/24 dev switch
     run_at_switch kube-proxy --kubeconfig "$KUBECONFIG" --proxy-mode iptables --hostname-override machine1 --oom-score-adj 0 \
         --conntrack-max-per-core 0 --conntrack-tcp-timeout-established 0 --conntrack-tcp-timeout-close-wait 0
 
-    # With these usual times, others find a pod's new address only after up to 30 s.
+    # With these typical TTLs, a pod's new address takes up to 30 s to propagate.
     cat > "$work/Corefile" <<END
 .:53 {
   bind $control
@@ -95,7 +96,7 @@ authorization: { mode: AlwaysAllow }
 END
 }
 
-# Runs in the namespaces of a machine. The kubelet writes to fixed folders and to settings of the whole kernel, so it gets copies.
+# Runs in the namespaces of a machine. The kubelet writes to fixed folders and to kernel-wide settings, so it gets copies.
 run_node() {
     local n=$1 images=$2 setting group
     hostname "machine$n"
@@ -159,7 +160,7 @@ volumeBindingMode: WaitForFirstConsumer
 END
 }
 
-# add_volumes COUNT: gives each machine so many more volumes. Unlike those of the kind hostPath, local ones get the pod's fsGroup.
+# add_volumes COUNT: adds COUNT volumes to each machine. Unlike hostPath volumes, local volumes get the pod's fsGroup.
 add_volumes() {
     local n folder
     for n in "${machines[@]}"; do

@@ -1,10 +1,10 @@
-# Makes machines on this one: network namespaces on a switch without a way out. Sourced by bash, from the root of the repository.
+# Emulates machines as network namespaces on an isolated switch. Sourced by bash, from the root of the repository.
 # Machine N has the name machineN and the address 10.77.0.N. The script's own requests come from the switch, 10.77.0.254.
 work=$(mktemp -d)
 net=ht-${work##*.}
 machines=()
 
-# Functions that end what a platform has started. They run first when the script ends.
+# The cleanup functions of the platforms. They run first when the script exits.
 cleanups=()
 
 say() { printf '%s  %s\n' "$(date +%T)" "$*"; }
@@ -50,7 +50,7 @@ start_machines() {
     done
 }
 
-# Ends everything that the script has started. After a failure, the logs stay.
+# Stops everything that the script has started. Keeps the logs after a failure.
 clean() {
     local status=$? cleanup n
     set +e

@@ -1,4 +1,4 @@
-# Makes a swarm of the machines, with machine1 as its manager. Sourced by bash, after machines.sh.
+# Builds a swarm on the machines, with machine1 as its manager. Sourced by bash, after machines.sh.
 
 # on N ARGUMENT…: runs Docker's client for a machine.
 on() { docker -H "unix://$work/$1/docker.sock" "${@:2}"; }
@@ -50,7 +50,7 @@ deploy() { on 1 stack deploy --resolve-image never -c "$1" "$2" > "$work/deploy"
 # task_on N SERVICE: prints the id of the service's container on a machine.
 task_on() { on "$1" ps -q -f "label=com.docker.swarm.service.name=$2" | grep -m 1 .; }
 
-# are_updated SINCE SERVICE…: whether an update of each service has begun since a time, and has ended.
+# are_updated SINCE SERVICE…: whether each service has completed an update that started at or after SINCE.
 are_updated() {
     on 1 service inspect -f '{{.UpdateStatus.State}} {{.UpdateStatus.StartedAt.Unix}}' "${@:2}" \
         | awk -v since="$1" -v count=$(($# - 1)) '{ print } $1 == "completed" && $2 >= since { done++ } END { exit done != count }'
