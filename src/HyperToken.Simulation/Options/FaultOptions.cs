@@ -27,38 +27,38 @@ public sealed record PartitionOptions(double Share, TimeSpan Start, TimeSpan Len
 /// <param name="Factor">The factor for the travel time, 1 to 1,000.</param>
 public sealed record SlowPeerOptions(double Share, double Factor);
 
-/// <summary>Random peers that can send and receive less than the others.</summary>
+/// <summary>Random peers with a bandwidth limit of their own.</summary>
 /// <param name="Share">The share of these peers, 0 to 1.</param>
-/// <param name="Bandwidth">The bytes per second that each can send, and as many that it can receive, at least 1.</param>
+/// <param name="Bandwidth">The bandwidth of each such peer in bytes per second in each direction, at least 1.</param>
 public sealed record SlowLineOptions(double Share, long Bandwidth);
 
-/// <summary>Hostile peers. They are no bootstrap peers, publish nothing, and are left out of the figures about deliveries.</summary>
+/// <summary>Hostile peers. They are not bootstrap peers, publish nothing, and are excluded from the delivery statistics.</summary>
 /// <param name="Share">The share of hostile peers, 0 to 0.9.</param>
-/// <param name="Conduct">What they do, at least one.</param>
+/// <param name="Conduct">Their behaviours, at least one.</param>
 public sealed record HostileOptions(double Share, HostileConduct Conduct = HostileConduct.Drop | HostileConduct.Delay | HostileConduct.Claim | HostileConduct.Lie);
 
 /// <summary>
-/// What hostile peers do. Each of them follows one of the ways to treat broadcasts, as evenly distributed as chance has it. If they
-/// lie, all of them do.
+/// The behaviours of hostile peers. Each hostile peer picks one of the selected broadcast behaviours at random. If <see cref="Lie"/> is
+/// selected, all of them lie.
 /// </summary>
 [Flags]
 public enum HostileConduct
 {
-    /// <summary>They swallow broadcasts without a word.</summary>
+    /// <summary>Hostile peers drop broadcasts without acknowledging them.</summary>
     Drop = 1,
 
-    /// <summary>They acknowledge broadcasts at once, and forward them 5 s later.</summary>
+    /// <summary>Hostile peers acknowledge broadcasts immediately, and forward them 5 s later.</summary>
     Delay = 2,
 
-    /// <summary>They acknowledge broadcasts and say that everybody behind them is served, but forward nothing.</summary>
+    /// <summary>Hostile peers acknowledge broadcasts and report their subtree as served, but forward nothing.</summary>
     Claim = 4,
 
-    /// <summary>In lookups they name only each other.</summary>
+    /// <summary>Hostile peers return only each other in lookups.</summary>
     Lie = 8,
 
     /// <summary>
-    /// All their addresses are in one network, as if a single machine ran them, while everybody else has a network of its own. Tables
-    /// have to be built by the protocol.
+    /// All hostile peers have addresses in one subnet, as if a single machine ran them, while each honest peer has its own subnet. This
+    /// requires routing tables that the protocol has built.
     /// </summary>
     Crowd = 16,
 }

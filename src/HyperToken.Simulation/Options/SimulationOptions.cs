@@ -51,7 +51,7 @@ public sealed record SimulationOptions
     /// <summary>The payload of each broadcast in bytes, 0 to <see cref="MaxSize"/>.</summary>
     public int Size { get; init; } = 256;
 
-    /// <summary>Large broadcasts among those of <see cref="Size"/>, or null. Their latencies are measured apart.</summary>
+    /// <summary>Large broadcasts among those of <see cref="Size"/>, or null. Their latencies are measured separately.</summary>
     public LargeBroadcastOptions? Large { get; init; }
 
     /// <summary>
@@ -68,15 +68,17 @@ public sealed record SimulationOptions
     /// <summary>The share of frames that are lost, 0 to 0.99.</summary>
     public double Loss { get; init; }
 
-    /// <summary>The bytes per second that each peer can send, and as many that it can receive meanwhile, or null for no limit.</summary>
+    /// <summary>The bandwidth of each peer in bytes per second in each direction, or null for no limit.</summary>
     public long? Bandwidth { get; init; }
 
     /// <summary>
-    /// If set, each peer has a random bandwidth of its own, from <see cref="Bandwidth"/> to this. Null if all have the same.
+    /// If set, each peer gets a random bandwidth between <see cref="Bandwidth"/> and this value. Null gives all peers the same bandwidth.
     /// </summary>
     public long? MaxBandwidth { get; init; }
 
-    /// <summary>The frames per second that each peer can process, or null for no limit. Further ones wait in the order of their arrival.</summary>
+    /// <summary>
+    /// The frames per second that each peer can process, or null for no limit. Further frames are queued in order of arrival.
+    /// </summary>
     public long? Processing { get; init; }
 
     /// <summary>Whether the first frame to a peer without a link waits 1.5 round trips until the link is open.</summary>
@@ -97,7 +99,7 @@ public sealed record SimulationOptions
     /// <summary>The time of the crashes, relative to the first broadcast.</summary>
     public TimeWindow CrashWindow { get; init; } = new(TimeSpan.Zero, TimeSpan.Zero);
 
-    /// <summary>Whether the peers crash before the maintenance rounds instead.</summary>
+    /// <summary>Whether the crashes happen before the maintenance rounds instead of during <see cref="CrashWindow"/>.</summary>
     public bool CrashBefore { get; init; }
 
     /// <summary>
@@ -112,7 +114,7 @@ public sealed record SimulationOptions
     /// <summary>Peers that leave and return, or null.</summary>
     public ChurnOptions? Churn { get; init; }
 
-    /// <summary>Peers that leave and return as a file says, or null.</summary>
+    /// <summary>Churn that is replayed from a file, or null.</summary>
     internal ChurnTrace? ChurnTrace { get; init; }
 
     /// <summary>Peers with slow links, or null.</summary>
@@ -122,12 +124,12 @@ public sealed record SimulationOptions
     public SlowLineOptions? SlowLines { get; init; }
 
     /// <summary>
-    /// The number of regions over which the peers are spread at random, 2 to 64, or null. With a matrix of latencies they are its first
-    /// places. Each peer is told its region.
+    /// The number of regions over which the peers are spread at random, 2 to 64, or null. With a latency matrix, the regions are its first
+    /// places. Each peer knows its region.
     /// </summary>
     public int? Regions { get; init; }
 
-    /// <summary>Whether the peers are not told their <see cref="Regions"/>, which shows what telling them gains.</summary>
+    /// <summary>Whether peers are unaware of their <see cref="Regions"/>, which gives a baseline for region-aware routing.</summary>
     public bool IgnoreRegions { get; init; }
 
     /// <summary>Whether all peers of the first of the <see cref="Regions"/> crash without notice, and no others.</summary>
@@ -136,14 +138,14 @@ public sealed record SimulationOptions
     /// <summary>Hostile peers, or null.</summary>
     public HostileOptions? Hostile { get; init; }
 
-    /// <summary>Whether peers run without their defences against hostile ones, so that the use of these can be measured.</summary>
+    /// <summary>Whether the defences against hostile peers are turned off, so that their benefit can be measured.</summary>
     public bool Undefended { get; init; }
 
     /// <summary>The number of maintenance rounds before the broadcasts, 0 to 100.</summary>
     public int Settle { get; init; }
 
     /// <summary>
-    /// The factor by which peers check their contacts and refresh their tables less often than live ones, 0.1 to 100. It shows how much
+    /// The multiplier for the intervals at which peers check their contacts and refresh their tables, 0.1 to 100. It shows how much
     /// maintenance a network needs, and makes long simulations faster.
     /// </summary>
     public double MaintenancePause { get; init; } = 1;
@@ -163,7 +165,7 @@ public sealed record SimulationOptions
     /// </summary>
     public int Claims { get; init; }
 
-    /// <summary>The time between the last claim and the first search. The churn takes place then.</summary>
+    /// <summary>The time between the last claim and the first search. Churn applies during this time.</summary>
     public TimeSpan ClaimTime { get; init; }
 
     /// <summary>
@@ -201,7 +203,7 @@ public sealed record SimulationOptions
 
     /// <summary>
     /// The maximum time to watch the network after the first broadcast. By default, it is 10 s after the last broadcast and the
-    /// last crash. The simulation ends earlier once everything is delivered and no broadcast frame is under way. After a crash
+    /// last crash. The simulation ends earlier once everything is delivered and no broadcast frame is in flight. After a crash
     /// of supernodes, it lasts at least 30 s, so that leaves can replace them.
     /// </summary>
     public TimeSpan? Duration { get; init; }
@@ -212,7 +214,7 @@ public sealed record SimulationOptions
     /// <summary>The length of the longest payload in bytes.</summary>
     internal int LongestSize => Math.Max(Size, Large?.Size ?? 0);
 
-    /// <summary>The share of peers that crash, out of those that may.</summary>
+    /// <summary>The share of the eligible peers that crash.</summary>
     internal double EffectiveCrash => CrashRegion ? 1.0 / (Regions ?? 1) : Math.Max(Crash, CrashSupernodes);
 
     /// <summary>The actual number of contacts that an epidemic broadcast is forwarded to.</summary>
@@ -226,7 +228,7 @@ public sealed record SimulationOptions
         _ => BroadcastPlan.Supernode,
     };
 
-    /// <summary>Returns a message for each doubt about the latency matrix and the churn trace, such as an unclear number.</summary>
+    /// <summary>Returns the warnings about the latency matrix and the churn trace, such as an ambiguous number.</summary>
     public IReadOnlyList<string> GetFileWarnings() => [.. FileWarnings.Of(this)];
 }
 

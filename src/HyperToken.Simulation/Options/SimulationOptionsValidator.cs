@@ -47,7 +47,7 @@ public static class SimulationOptionsValidator
         if ((long)options.SecondClaims * options.Peers > Array.MaxLength)
         {
             throw new SimulationOptionsException(
-                "secondClaims", $"is '{options.SecondClaims}' among {options.Peers} peers, too many times to keep", $"0 to {Array.MaxLength / options.Peers} among so many");
+                "secondClaims", $"is '{options.SecondClaims}' among {options.Peers} peers, too many notification times to record", $"0 to {Array.MaxLength / options.Peers} with this many peers");
         }
     }
 
@@ -57,7 +57,7 @@ public static class SimulationOptionsValidator
         {
             throw new SimulationOptionsException(
                 "plan",
-                $"supernode needs leaves and supernodes, which topology {EnumText.Write(options.Topology)} has not",
+                $"supernode needs leaves and supernodes, which topology {EnumText.Write(options.Topology)} does not have",
                 $"{EnumText.Write(new SimulationOptions { Topology = options.Topology }.EffectivePlan)} with this topology");
         }
 
@@ -65,7 +65,7 @@ public static class SimulationOptionsValidator
         {
             throw new SimulationOptionsException(
                 "plan",
-                $"{EnumText.Write(options.EffectivePlan)} chooses among table entries, which topology naive does not follow",
+                $"{EnumText.Write(options.EffectivePlan)} chooses among table entries, which topology naive does not use",
                 "naive with this topology");
         }
 
@@ -73,7 +73,7 @@ public static class SimulationOptionsValidator
         {
             throw new SimulationOptionsException(
                 "plan",
-                $"{EnumText.Write(options.EffectivePlan)} knows no leaves, which topology {EnumText.Write(options.Topology)} has",
+                $"{EnumText.Write(options.EffectivePlan)} does not support leaves, which topology {EnumText.Write(options.Topology)} has",
                 "supernode with this topology");
         }
 
@@ -86,7 +86,7 @@ public static class SimulationOptionsValidator
         if (options.Topology == Topology.Kademlia && options.EffectivePlan == BroadcastPlan.Naive)
         {
             throw new SimulationOptionsException(
-                "plan", "naive needs the links of a full mesh, which topology kademlia has not", "tree or epidemic with this topology");
+                "plan", "naive needs the links of a full mesh, which topology kademlia does not have", "tree or epidemic with this topology");
         }
     }
 
@@ -104,15 +104,15 @@ public static class SimulationOptionsValidator
         {
             throw new SimulationOptionsException(
                 "broadcasts",
-                $"is '{options.Broadcasts}' among {options.Peers} peers, {(long)options.Peers * options.Broadcasts} deliveries to keep",
-                $"0 to {Array.MaxLength / options.Peers} among so many");
+                $"is '{options.Broadcasts}' among {options.Peers} peers, {(long)options.Peers * options.Broadcasts} deliveries to record",
+                $"0 to {Array.MaxLength / options.Peers} with this many peers");
         }
     }
 
     private static void CheckBandwidth(SimulationOptions options)
     {
         if (options.MaxBandwidth is { } most && !(options.Bandwidth <= most))
-            throw new SimulationOptionsException("maxBandwidth", $"is '{most}', but there is no bandwidth up to that", "at least the bandwidth, which must be set");
+            throw new SimulationOptionsException("maxBandwidth", $"is '{most}', but bandwidth is unset or higher", "at least the bandwidth, which must be set");
     }
 
     private static void CheckRegions(SimulationOptions options)
@@ -147,7 +147,7 @@ public static class SimulationOptionsValidator
         }
 
         if (options is { Hostile: { } hostile, EffectiveBuild: NetworkBuild.Warm } && hostile.Conduct.HasFlag(HostileConduct.Crowd))
-            throw new SimulationOptionsException("hostile", "contains crowd, which shows only while peers join", "build protocol with crowd");
+            throw new SimulationOptionsException("hostile", "contains crowd, which has an effect only while peers join", "build protocol with crowd");
 
         if (options is { Churn: not null, ChurnTrace: not null })
             throw new SimulationOptionsException("churnTrace", "cannot be combined with churn", "one of the two");
@@ -162,7 +162,7 @@ public static class SimulationOptionsValidator
         {
             throw new SimulationOptionsException(
                 "crashSupernodes",
-                $"needs supernodes, which topology {EnumText.Write(options.Topology)} has not",
+                $"needs supernodes, which topology {EnumText.Write(options.Topology)} does not have",
                 "0 with this topology");
         }
     }

@@ -4,15 +4,15 @@ using HyperToken.UserInput;
 
 namespace HyperToken.Simulation.Options.Files;
 
-/// <summary>Reads the numbers of one table. Only its other numbers can tell whether <c>1.200</c> means 1.2 or 1200.</summary>
+/// <summary>Parses the numbers of one table. Only the table's other numbers show whether <c>1.200</c> means 1.2 or 1200.</summary>
 internal sealed partial class CellNumbers
 {
     private readonly HashSet<char> _decimalMarks = [];
     private readonly Dictionary<char, (string Number, int Line)> _firstUnclear = [];
     private readonly List<string> _warnings = [];
 
-    /// <summary>Looks through all numbers of a table.</summary>
-    /// <exception cref="SimulationOptionsException">Commas part the cells, and one in a number can be read in two ways.</exception>
+    /// <summary>Scans all numbers of a table to detect its decimal mark.</summary>
+    /// <exception cref="SimulationOptionsException">The cells are comma-separated, and a comma in a number is ambiguous.</exception>
     public CellNumbers(CsvFile file, char separator, IEnumerable<CsvRow> rows, int[] columns)
     {
         foreach (var row in rows)
@@ -35,19 +35,22 @@ internal sealed partial class CellNumbers
         }
     }
 
-    /// <summary>The number of rows that were looked through.</summary>
+    /// <summary>The number of rows scanned.</summary>
     public int Rows { get; }
 
     public IReadOnlyList<string> Warnings => _warnings;
 
-    /// <summary>Reads a time before the table's decimal mark is known, and so takes an unclear mark for that.</summary>
+    /// <summary>Parses a time before the table's decimal mark is known. An ambiguous mark counts as a decimal mark.</summary>
     public static double? GuessTime(string cell, TimeSpan unit) => Parse(NumberOf(cell)) * FactorOf(cell, unit);
 
-    /// <summary>Returns null if the cell is no number.</summary>
+    /// <summary>Returns null if the cell is not a number.</summary>
     public double? Read(string cell) =>
         Parse(Unclear().IsMatch(cell) && cell[^4] is var mark && PartsThousands(mark) ? Without(mark, cell) : cell);
 
-    /// <summary>Returns a time in <paramref name="unit"/>, which is also that of a cell without one; null if the cell is no time.</summary>
+    /// <summary>
+    /// Returns a time in <paramref name="unit"/>, which is also the default for a cell without a unit. Returns null if the cell is not a
+    /// time.
+    /// </summary>
     public double? ReadTime(string cell, TimeSpan unit) => Read(NumberOf(cell)) * FactorOf(cell, unit);
 
     private static int UnitLength(string cell)

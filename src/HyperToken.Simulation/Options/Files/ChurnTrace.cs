@@ -11,7 +11,7 @@ internal sealed record ChurnTrace
 
     private readonly CsvFile _file;
 
-    /// <summary>Sorted, so that those of one peer lie together.</summary>
+    /// <summary>Sorted, so that the absences of one peer are adjacent.</summary>
     private readonly List<Absence> _absences;
 
     private ChurnTrace(CsvFile file)
@@ -45,7 +45,7 @@ internal sealed record ChurnTrace
 
     public IReadOnlyList<string> Warnings { get; }
 
-    /// <exception cref="SimulationOptionsException">The file cannot be read, or is no such table.</exception>
+    /// <exception cref="SimulationOptionsException">The file cannot be read, or is not a valid table.</exception>
     public static ChurnTrace Read(string path) => new CsvFile(path, "churnTrace", Allowed).Load(file => new ChurnTrace(file));
 
     /// <summary>Returns a peer's absences in order.</summary>

@@ -4,7 +4,7 @@ using HyperToken.UserInput;
 
 namespace HyperToken.Simulation.Options.Files;
 
-/// <summary>The file of a table, which is read line by line. Lines that begin with # are comments.</summary>
+/// <summary>A CSV file, which is read line by line. Lines that begin with # are comments.</summary>
 /// <param name="Path">The file.</param>
 /// <param name="Setting">The setting that names it, for messages.</param>
 /// <param name="Allowed">The form that the file should have, for errors.</param>
@@ -13,15 +13,17 @@ internal sealed record CsvFile(string Path, string Setting, string Allowed)
     private const long MaxBytes = 256 << 20;
     private const string SeparatorLine = "sep=";
 
-    /// <summary>Every run of a sweep names the file again, and a copy for each would fill the memory.</summary>
+    /// <summary>
+    /// Caches parsed tables: every run of a sweep names the file again, and a copy for each run would exhaust the memory.
+    /// </summary>
     private static readonly ConditionalWeakTable<object, CsvFile> Loaded = [];
 
     public long Bytes { get; private init; }
 
-    /// <summary>Makes files with other contents unequal.</summary>
+    /// <summary>The hash of the content, so that records of files with different content are unequal.</summary>
     public string Hash { get; private init; } = "";
 
-    /// <summary>Returns the result of <paramref name="read"/>, or an earlier one for the same content that is still in use.</summary>
+    /// <summary>Returns the result of <paramref name="read"/>, or a cached result for the same content if one is still in use.</summary>
     /// <exception cref="SimulationOptionsException">The file cannot be read.</exception>
     public TTable Load<TTable>(Func<CsvFile, TTable> read)
         where TTable : class
@@ -68,12 +70,12 @@ internal sealed record CsvFile(string Path, string Setting, string Allowed)
 
     public string Warning(string doubt) => $"{Path} {doubt}.";
 
-    /// <summary>Files that were joined have byte-order marks in the middle.</summary>
+    /// <summary>Strips byte-order marks from every line, because concatenated files have them in the middle.</summary>
     private IEnumerable<string> AllLines() => File.ReadLines(Path, SavedText.Utf8).Select(line => line.TrimStart('\uFEFF'));
 
     private CsvFile WithContent()
     {
-        // A file that is read several times cannot be a pipe, and those have no length.
+        // The file is read several times, so reject pipes, which have no length.
         using var content = new FileInfo(Path).Length > 0 ? File.OpenRead(Path) : null;
         return content is { CanSeek: true, Length: > 0 and <= MaxBytes }
             ? this with { Bytes = content.Length, Hash = Convert.ToHexString(SHA256.HashData(content)) }

@@ -7,7 +7,7 @@ internal sealed class CsvTable
 {
     private const int MaxTitleLines = 50;
 
-    /// <summary>The comma comes last, because tables with the others may have decimal commas.</summary>
+    /// <summary>The comma comes last, because tables with another separator may have decimal commas.</summary>
     private const string Separators = "\t;,";
 
     private readonly CsvFile _file;
@@ -15,7 +15,7 @@ internal sealed class CsvTable
     private readonly bool _hasTitle;
 
     /// <param name="file">The file.</param>
-    /// <param name="isFirstRow">Tells the first row from a title, by its cells and those of the next line.</param>
+    /// <param name="isFirstRow">Distinguishes the first row from a title, given its cells and those of the next line.</param>
     /// <exception cref="SimulationOptionsException">The file has no table.</exception>
     public CsvTable(CsvFile file, Func<string[], string[], bool> isFirstRow)
     {
@@ -29,7 +29,7 @@ internal sealed class CsvTable
             where CellsOf(lines[index].Text, separator) is [_, _, ..] cells && isFirstRow(cells, next ?? [])
             select ((int Index, char Separator)?)(index, separator);
 
-        // Without a fitting row, the first line is the most likely one, and the errors about it are the most useful.
+        // If no row matches, assume that the table starts at the first line, because errors about that line are the most useful.
         (var first, Separator) = starts.FirstOrDefault() ?? (0, SeparatorOfFirst(lines, separators));
         (_firstLine, _hasTitle) = (lines[first].Number, first > 0);
         FirstRow = CellsOf(lines[first]);
@@ -39,7 +39,7 @@ internal sealed class CsvTable
 
     public string[] FirstRow { get; }
 
-    /// <summary>A title may name a unit that the numbers are not read in, so it is not skipped silently.</summary>
+    /// <summary>Warns about a skipped title, because it may name a different unit than the parser assumes.</summary>
     public IEnumerable<string> Warnings => _hasTitle
         ? [_file.Warning($"has text above line {_firstLine}, which is skipped with any unit that it names; begin such lines with #")]
         : [];
@@ -53,7 +53,7 @@ internal sealed class CsvTable
             if (row.Width > FirstRow.Length)
             {
                 throw _file.Wrong(
-                    $"has more cells in line {row.Line} than in line {_firstLine}; with decimal commas, part the cells by semicolons");
+                    $"has more cells in line {row.Line} than in line {_firstLine}; with decimal commas, separate the cells by semicolons");
             }
 
             if (row.Width > 0)

@@ -2,10 +2,10 @@ using HyperToken.Simulation.Runs;
 
 namespace HyperToken.Simulation.Options.Files;
 
-/// <summary>Collects the doubts about the files of a run.</summary>
+/// <summary>Collects the warnings about the input files of a run.</summary>
 internal static class FileWarnings
 {
-    /// <summary>A run ends when its last broadcast has arrived, which seldom takes longer.</summary>
+    /// <summary>A run ends when its last broadcast has arrived, which rarely takes longer than this.</summary>
     private static readonly TimeSpan UsualFlight = TimeSpan.FromSeconds(2);
 
     public static IEnumerable<string> Of(SimulationOptions options) =>

@@ -1,6 +1,8 @@
 namespace HyperToken.Simulation.Options.Files;
 
-/// <summary>Tells whether a latency matrix has names. Those can be numbers too, so that its first row looks like round trips.</summary>
+/// <summary>
+/// Detects whether a latency matrix has row and column names. Names can be numbers, so a header can look like a row of round trips.
+/// </summary>
 internal static class MatrixLayout
 {
     public const double LongestMs = 120_000;
@@ -10,12 +12,12 @@ internal static class MatrixLayout
 
     public static TimeSpan Unit { get; } = TimeSpan.FromMilliseconds(1);
 
-    /// <summary>Whether a cell says that there is no figure.</summary>
+    /// <summary>Whether a cell is a placeholder for a missing value.</summary>
     public static bool IsBlank(string cell) => Blanks.Contains(cell);
 
     public static bool IsFirstRow(string[] cells, string[] next) => ColumnOf(next, NamesIn(cells)) >= 0 || HasOnlyRoundTrips(cells);
 
-    /// <summary>Returns the names in the first row, or null if it has round trips; and whether it might be the other way round.</summary>
+    /// <summary>Returns the names in the first row, or null if that row holds round trips, and whether the decision is uncertain.</summary>
     public static (string[]? Names, bool IsInDoubt) Of(string[] first, string[] second)
     {
         var names = NamesIn(first);
@@ -24,17 +26,17 @@ internal static class MatrixLayout
         if (ColumnOf(second, names) is not (>= 0 and var column))
             return (null, false);
 
-        // NA is North America, too.
+        // A name can look like a placeholder: NA also means North America.
         if (IsBlank(names[column]))
             return (names, false);
 
-        // Without names, the corner lies on the diagonal, and looks like the rest of it.
+        // Without names, the top left cell is part of the diagonal, and looks like the other diagonal cells.
         var (corner, diagonal) = (RoundTripIn(first[0]), RoundTripIn(second.ElementAtOrDefault(column + 1) ?? ""));
         var isLikeDiagonal = (corner is null, corner is 0) == (diagonal is null, diagonal is 0);
         if (!isLikeDiagonal || Counts(names, from: 0) || Counts(names, from: 1))
             return (names, corner is not null);
 
-        // A corner above names is left empty. Nobody writes N/A there.
+        // With names, the top left cell is usually empty, and never N/A.
         var mayBeIds = corner is null && !first[0].Any(char.IsLetter)
             && names.All(name => name.All(char.IsAsciiDigit)) && names.Distinct().Count() == names.Length;
         return mayBeIds ? (names, true) : (null, false);

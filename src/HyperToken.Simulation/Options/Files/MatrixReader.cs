@@ -14,7 +14,7 @@ internal sealed class MatrixReader
     private readonly bool _isInDoubt;
     private readonly CellNumbers _numbers;
 
-    /// <exception cref="SimulationOptionsException">The file is no such table.</exception>
+    /// <exception cref="SimulationOptionsException">The file is not a valid table.</exception>
     public MatrixReader(CsvFile file)
     {
         (_file, _table) = (file, new CsvTable(file, MatrixLayout.IsFirstRow));
@@ -31,7 +31,7 @@ internal sealed class MatrixReader
 
     private IEnumerable<CsvRow> Rows => _table.Rows().Skip(Margin);
 
-    /// <exception cref="SimulationOptionsException">The file is no such table.</exception>
+    /// <exception cref="SimulationOptionsException">The file is not a valid table.</exception>
     public int[,] ReadMicros()
     {
         CheckSize();
@@ -64,7 +64,7 @@ internal sealed class MatrixReader
         if (Places == 0 || _numbers.Rows < Places)
             throw _file.Wrong($"names {Places} places in its first row, and has {_numbers.Rows} rows below it");
 
-        // Each pair of places needs a digit and a separator. A small file must not make us take the memory for a huge matrix.
+        // Each pair of places needs a digit and a separator. A small file must not cause the allocation of a huge matrix.
         if ((long)Places * (Places - 1) > _file.Bytes)
             throw _file.Wrong($"has {Places} places, and too few round trips for them");
     }
@@ -92,7 +92,7 @@ internal sealed class MatrixReader
 
     private SimulationOptionsException Unknown(CsvRow row, string[] names)
     {
-        // Such names look the same on the screen, and the program runs without the tables that would make them equal.
+        // Composed and decomposed accents look the same, and the program runs without the Unicode tables that would normalize them.
         var hasAccents = (row[0] + string.Concat(names)).Select(char.GetUnicodeCategory).Contains(UnicodeCategory.NonSpacingMark);
         var hint = hasAccents ? "; some accents are separate characters, so copy the name from there" : "";
         return _file.Wrong($"begins line {row.Line} with '{row[0]}', which is no name in its first row{hint}");

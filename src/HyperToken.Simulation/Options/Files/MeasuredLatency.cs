@@ -22,7 +22,7 @@ internal sealed record MeasuredLatency : LatencyOptions
 
     public IReadOnlyList<string> Warnings { get; }
 
-    /// <exception cref="SimulationOptionsException">The file cannot be read, or is no such table.</exception>
+    /// <exception cref="SimulationOptionsException">The file cannot be read, or is not a valid table.</exception>
     public static MeasuredLatency Read(string path) => new CsvFile(path, "latency", Allowed).Load(file => new MeasuredLatency(file));
 
     public bool Equals(MeasuredLatency? other) => _file == other?._file;

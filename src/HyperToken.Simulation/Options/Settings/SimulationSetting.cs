@@ -56,8 +56,8 @@ public sealed partial class SimulationSetting
     public string Default { get; internal init; } = "";
 
     /// <summary>
-    /// Whether commas on the command line separate several values, each of which makes a run. A flag has none, and some values contain
-    /// commas of their own. Scenario files take a list for every setting.
+    /// Whether commas on the command line separate several values, each of which makes a run. This is false for flags, and for values that
+    /// contain commas themselves. Scenario files accept a list for every setting.
     /// </summary>
     public bool IsList => Kind != SettingKind.Flag && !ValueName.Contains(',', StringComparison.Ordinal);
 

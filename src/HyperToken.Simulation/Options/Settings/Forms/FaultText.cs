@@ -89,7 +89,9 @@ internal static class SlowLinesText
     public static bool IsAllowed(SlowLineOptions slow) => slow.Share is >= 0 and <= 1 && Bandwidths.Contains(slow.Bandwidth);
 }
 
-/// <summary>Reads and writes hostile peers, such as <c>0.2</c> for a fifth that does everything, or <c>0.2@drop+lie</c>.</summary>
+/// <summary>
+/// Reads and writes hostile peers, such as <c>0.2</c> for a fifth of the peers with the default behaviours, or <c>0.2@drop+lie</c>.
+/// </summary>
 internal static class HostileText
 {
     public const string Allowed = "P[@CONDUCT] with P 0 to 0.9 and CONDUCT one or more of drop, delay, claim, lie and crowd, joined by +; or none";

@@ -31,7 +31,7 @@ internal static class NumberText
 /// <summary>A range of numbers, both ends included.</summary>
 internal sealed record NumberRange(double Min, double Max)
 {
-    /// <summary>Shares that leave at least some peers.</summary>
+    /// <summary>Shares below 1, which leave some peers or frames unaffected.</summary>
     public static readonly NumberRange NotAll = new(0, 0.99);
 
     /// <summary>Spans of virtual time in seconds. The maximum is the time for 100,000 broadcasts at the lowest rate.</summary>

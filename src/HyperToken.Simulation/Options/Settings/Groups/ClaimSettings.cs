@@ -12,26 +12,29 @@ internal static class ClaimSettings
     [
         make.Whole(
             "claims",
-            "Claims that random peers make before the broadcasts, and that other random peers look for",
+            "Number of claims (signed records stored under a key); random peers make them before the broadcasts, and other random "
+                + "peers then search for them",
             new(0, 10_000_000),
             o => o.Claims,
             (o, n) => o with { Claims = (int)n }),
         make.Seconds(
             "claimTime",
-            "Time between the claims and the searches, in s; --churn takes place then",
+            "Time between making the claims and searching for them, in s; --churn applies during this time",
             NumberRange.Seconds,
             "0",
             o => o.ClaimTime == TimeSpan.Zero ? null : o.ClaimTime,
             (o, time) => o with { ClaimTime = time ?? TimeSpan.Zero }),
         make.Whole(
             "secondClaims",
-            "Claims that are contradicted before the searches; in a --partition one claim is made on each side",
+            "Number of claims that are contradicted; another author claims the same key before the searches. With --partition, the "
+                + "two claims are made on opposite sides",
             new(0, 100_000),
             o => o.SecondClaims,
             (o, n) => o with { SecondClaims = (int)n }),
         make.Whole(
             "hostileKeepers",
-            "Hostile peers next to the key of each claim: they name only each other in lookups, say that they keep everything, and return nothing",
+            "Number of hostile peers next to the key of each claim; they return only each other in lookups, pretend to store every "
+                + "claim, and return no claims",
             new(0, MaxHostile),
             o => o.HostileKeepers,
             (o, n) => o with { HostileKeepers = (int)n }),

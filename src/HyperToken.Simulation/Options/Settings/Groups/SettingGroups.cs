@@ -11,44 +11,47 @@ internal static class NetworkSettings
     [
         make.Whole(
             "peers",
-            "How many peers",
+            "Number of peers in the network",
             new(1, SimulationOptions.MaxPeers),
             o => o.Peers,
             (o, n) => o with { Peers = (int)n }),
         make.Choice(
             "topology",
-            "How the peers organise: naive is a full mesh of up to 5000 peers, kademlia uses routing tables, supernode attaches leaves to supernodes, hybrid does the same and finds leaves by id",
+            "Structure of the network: naive is a full mesh of up to 5000 peers, kademlia uses routing tables, supernode attaches "
+                + "leaves to supernodes, and hybrid is like supernode but can also locate leaves by id",
             o => o.Topology,
             (o, topology) => o with { Topology = topology }),
         make.ChoiceOrDefault(
             "build",
-            "How the network is built: with protocol every peer joins by lookups, with warm the tables are generated",
+            "How the network is built: protocol joins every peer by lookups, and warm generates the routing tables directly, which "
+                + "is faster",
             $"protocol up to {SimulationOptions.MaxPeersByProtocol} peers, warm above",
             o => o.Build,
             (o, build) => o with { Build = build }),
         make.Whole(
             "settle",
-            "Maintenance rounds before the broadcasts",
+            "Number of maintenance rounds before the broadcasts; in each round, every peer pings its contacts and refills its "
+                + "routing table",
             new(0, 100),
             o => o.Settle,
             (o, n) => o with { Settle = (int)n }),
         make.Number(
             "maintenancePause",
             "FACTOR",
-            "How many times longer peers wait between checks of their contacts, and between refreshes of their tables",
+            "Multiplier for the maintenance intervals; with 2, peers check their contacts and refresh their routing tables half as often",
             new(0.1, 100),
             o => o.MaintenancePause,
             (o, factor) => o with { MaintenancePause = factor }),
         make.WholeOrDefault(
             "k",
-            "Size of a bucket and of a lookup's result",
+            "Kademlia bucket size; also the number of closest peers that a lookup returns",
             new(1, 255),
             "20, and lookups ask more peers while queries fail",
             o => o.ChosenK,
             (o, n) => o with { ChosenK = (int?)n }),
         make.WholeOrDefault(
             "alpha",
-            "Queries that a lookup keeps in flight",
+            "Number of queries that a Kademlia lookup keeps in flight",
             new(1, 32),
             "3, and more while queries fail",
             o => o.ChosenAlpha,
@@ -64,7 +67,8 @@ internal static class LinkSettings
         make.Form(
             "latency",
             "MIN..MAX|lognormal:MEDIAN,SIGMA|regions|file:PATH",
-            "Travel time of a frame in ms: uniform between two bounds, log-normal, between five regions of the world, or half the round trips in a CSV file of regions or hosts",
+            "One-way latency of a frame in ms: uniform between MIN and MAX, log-normal, typical values between five world regions, "
+                + "or half the round-trip times in a CSV matrix of regions or hosts",
             LatencyText.Allowed,
             o => o.Latency,
             (o, latency) => o with { Latency = latency },
@@ -73,19 +77,21 @@ internal static class LinkSettings
             LatencyText.IsAllowed),
         make.Choice(
             "latencyModel",
-            "Whether each link has one latency, with 5 % of jitter per frame, or each frame its own",
+            "How --latency is sampled: link draws once for each pair of peers and adds 5 % of jitter per frame, and frame draws for "
+                + "every frame",
             o => o.LatencyScope,
             (o, scope) => o with { LatencyScope = scope }),
         make.WholeOrNone(
             "regions",
             "N",
-            "Spreads the peers over so many regions, the first places of --latency if it has any, and tells each peer its own",
+            "Number of geographic regions; each peer is placed in a random region and knows it. If --latency is a matrix, the "
+                + "regions are its first N places",
             new(2, 64),
             o => o.Regions,
             (o, n) => o with { Regions = (int?)n }),
         make.Flag(
             "ignoreRegions",
-            "The peers are not told their regions, for comparison",
+            "Peers are placed in --regions but do not know their region, which gives a baseline for region-aware routing",
             o => o.IgnoreRegions,
             (o, on) => o with { IgnoreRegions = on }),
         make.Number(
@@ -98,33 +104,33 @@ internal static class LinkSettings
         make.WholeOrNone(
             "bandwidth",
             "BYTES",
-            "Bytes per second that each peer can send, and as many that it can receive",
+            "Bandwidth of each peer in bytes per second; applies separately to sending and receiving, and none means unlimited",
             new(1, 1_000_000_000_000) { IsOfBytes = true },
             o => o.Bandwidth,
             (o, bytes) => o with { Bandwidth = bytes }),
         make.WholeOrNone(
             "maxBandwidth",
             "BYTES",
-            "Gives each peer a random bandwidth of its own, from --bandwidth to this",
+            "Maximum bandwidth of a peer in bytes per second; each peer gets a random bandwidth between --bandwidth and this value",
             new(1, 1_000_000_000_000) { IsOfBytes = true },
             o => o.MaxBandwidth,
             (o, bytes) => o with { MaxBandwidth = bytes }),
         make.WholeOrNone(
             "processing",
             "FRAMES",
-            "Frames per second that each peer can process; others wait",
+            "Frames per second that each peer can process; further frames are queued, and none means unlimited",
             new(1, 1_000_000_000),
             o => o.Processing,
             (o, frames) => o with { Processing = frames }),
         make.Flag(
             "dialCost",
-            "The first frame to a peer without a link waits 1.5 round trips for the link to open",
+            "Simulates connection setup: the first frame to a peer without a link waits 1.5 round trips for the link to open",
             o => o.DialCost,
             (o, on) => o with { DialCost = on }),
         make.WholeOrNone(
             "maxLinks",
             "N",
-            "Maximum number of links per peer",
+            "Maximum number of links per peer; none means unlimited",
             new(8, 65_536),
             o => o.MaxLinks,
             (o, n) => o with { MaxLinks = (int?)n }),
@@ -138,7 +144,8 @@ internal static class BroadcastSettings
     [
         make.ChoiceOrDefault(
             "plan",
-            "The broadcast plan",
+            "How broadcasts are forwarded: naive floods every link, epidemic gossips to --fan-out contacts, tree sends each peer "
+                + "one copy along a spanning tree, and supernode sends through the supernodes to their leaves",
             $"naive on topology naive, {EnumText.Write(StrategyPlans.DefaultPlan(RoutingStrategy.Kademlia))} on kademlia, supernode on supernode",
             o => o.Plan,
             (o, plan) => o with { Plan = plan },
@@ -152,7 +159,8 @@ internal static class BroadcastSettings
         make.WholeOrNone(
             "publishers",
             "N",
-            "Number of random peers that make all broadcasts; none means any peer. Few publishers at a high --rate send packs along trees",
+            "Number of random peers that publish all broadcasts; none lets any peer publish. With few publishers and a high --rate, "
+                + "trees carry several messages per frame",
             new(1, SimulationOptions.MaxPeers),
             o => o.Publishers,
             (o, n) => o with { Publishers = (int?)n }),
@@ -166,7 +174,7 @@ internal static class BroadcastSettings
         make.FormOrNone(
             "large",
             "SIZE@N",
-            "Every N-th broadcast has SIZE bytes instead; latencies of these are measured apart",
+            "Every N-th broadcast has SIZE bytes instead of --size; the latency of these large broadcasts is reported separately",
             LargeBroadcastsText.Allowed,
             o => o.Large,
             (o, large) => o with { Large = large },
@@ -175,14 +183,14 @@ internal static class BroadcastSettings
             LargeBroadcastsText.IsAllowed),
         make.Whole(
             "maxWhole",
-            "Longest payload in bytes that is broadcast in one piece; longer ones are cut into chunks",
+            "Largest payload in bytes that is broadcast in one piece; larger payloads are split into chunks",
             new(16_384, SimulationOptions.MaxSize) { IsOfBytes = true },
             o => o.MaxWholeBytes,
             (o, n) => o with { MaxWholeBytes = (int)n }),
         make.WholeOrNone(
             "fanOut",
             "N",
-            "Contacts that an epidemic broadcast is forwarded to; none means k",
+            "Number of contacts that an epidemic broadcast is forwarded to; none means the value of --k",
             new(1, 255),
             o => o.FanOut,
             (o, n) => o with { FanOut = (int?)n }),
@@ -197,14 +205,15 @@ internal static class LookupSettings
     [
         make.Whole(
             "lookups",
-            "Lookups of random ids by random peers before the broadcasts; with topology hybrid, searches for random leaves",
+            "Number of lookups before the broadcasts; in each, a random peer looks up a random id, or locates a random leaf if the "
+                + "topology is hybrid",
             new(0, 10_000_000),
             o => o.Lookups,
             (o, n) => o with { Lookups = (int)n }),
         make.Number(
             "stale",
             "P",
-            "Share of table entries that are dead during the lookups",
+            "Share of routing table entries that are dead during the lookups; this share of the peers crashes beforehand",
             NumberRange.NotAll,
             o => o.Stale,
             (o, share) => o with { Stale = share }),
@@ -232,13 +241,13 @@ internal static class FaultSettings
             (o, share) => o with { CrashSupernodes = share }),
         make.Flag(
             "crashRegion",
-            "All peers of the first region crash without notice; no other peers crash",
+            "All peers in the first of the --regions crash without notice; no other peers crash",
             o => o.CrashRegion,
             (o, on) => o with { CrashRegion = on }),
         make.Form(
             "crashWindow",
             "A..B",
-            "When the peers crash, in ms after the first broadcast; 0..0 is the moment it is sent",
+            "Period in which the crashes happen, in ms after the first broadcast; 0..0 is the moment that broadcast is sent",
             "A..B in ms, A 0 or later, B not before A",
             o => o.CrashWindow,
             (o, window) => o with { CrashWindow = window },
@@ -247,21 +256,21 @@ internal static class FaultSettings
             WindowText.IsAllowed),
         make.Flag(
             "crashBefore",
-            "The peers crash before the maintenance rounds of --settle instead",
+            "The crashes happen before the maintenance rounds of --settle, instead of during --crash-window",
             o => o.CrashBefore,
             (o, on) => o with { CrashBefore = on }),
         make.Number(
             "holes",
             "P",
-            "Share of entries removed from the ten lowest used buckets of every table after the network is built",
+            "Share of nearby contacts removed from every routing table; applies to the ten lowest used buckets, after the network is built",
             NumberRange.NotAll,
             o => o.Holes,
             (o, share) => o with { Holes = share }),
         make.FormOrNone(
             "partition",
             "P@START+LENGTH[,oneway]",
-            "Cuts off a share of the peers: START is in ms after the first broadcast, LENGTH in ms; with oneway, only frames from them are lost, "
-                + "frames to them arrive",
+            "Network partition: cuts off a share P of the peers for LENGTH ms, beginning START ms after the first broadcast; with "
+                + "oneway, only the frames from these peers are lost, and frames to them still arrive",
             PartitionText.Allowed,
             o => o.Partition,
             (o, partition) => o with { Partition = partition },
@@ -271,8 +280,8 @@ internal static class FaultSettings
         make.FormOrNone(
             "churn",
             "SESSION[,DOWNTIME[,SHAPE]]",
-            "Peers leave without notice and return with empty tables: mean session and downtime (60) in s, and the Weibull shape of "
-                + "sessions (1, exponential)",
+            "Peers leave without notice and return with empty routing tables. SESSION is the mean uptime in s, DOWNTIME the mean "
+                + "downtime in s (60 if omitted), and SHAPE the Weibull shape of the uptimes (1 if omitted, which is exponential)",
             ChurnText.Allowed,
             o => o.Churn,
             (o, churn) => o with { Churn = churn },
@@ -282,7 +291,7 @@ internal static class FaultSettings
         make.FormOrNone(
             "churnTrace",
             "FILE",
-            "Peers leave without notice and return with empty tables as a CSV file says",
+            "Replays churn from a CSV file: at the listed times, peers leave without notice and return with empty routing tables",
             ChurnTrace.Allowed,
             o => o.ChurnTrace,
             (o, trace) => o with { ChurnTrace = trace },
@@ -292,7 +301,7 @@ internal static class FaultSettings
         make.FormOrNone(
             "slow",
             "P@FACTOR",
-            "Frames from and to a share of the peers travel FACTOR times longer",
+            "Multiplies the latency of all frames from and to a share P of the peers by FACTOR",
             SlowPeersText.Allowed,
             o => o.SlowPeers,
             (o, slow) => o with { SlowPeers = slow },
@@ -302,7 +311,7 @@ internal static class FaultSettings
         make.FormOrNone(
             "slowLines",
             "P@BYTES",
-            "A share of the peers can send and receive only so many bytes per second",
+            "Limits the bandwidth of a share P of the peers to BYTES per second in each direction",
             SlowLinesText.Allowed,
             o => o.SlowLines,
             (o, slow) => o with { SlowLines = slow },
@@ -312,7 +321,9 @@ internal static class FaultSettings
         make.FormOrNone(
             "hostile",
             "P[@CONDUCT]",
-            "Share of the peers that are hostile. They drop broadcasts, delay them, claim to have forwarded them, and lie in lookups, or do only what CONDUCT names, as in 0.2@drop+lie",
+            "Share of the peers that are hostile; CONDUCT selects their behaviour, as in 0.2@drop+lie: drop discards broadcasts, "
+                + "delay forwards them 5 s late, claim acknowledges them without forwarding, lie returns only hostile peers in lookups, "
+                + "and crowd puts all hostile peers in one subnet. Without CONDUCT, all but crowd apply",
             HostileText.Allowed,
             o => o.Hostile,
             (o, hostile) => o with { Hostile = hostile },
@@ -321,7 +332,7 @@ internal static class FaultSettings
             HostileText.IsAllowed),
         make.Flag(
             "undefended",
-            "Peers run without their defences against hostile ones",
+            "Turns off the defences against hostile peers, which gives a baseline for --hostile and --hostile-keepers",
             o => o.Undefended,
             (o, on) => o with { Undefended = on }),
     ];
@@ -337,13 +348,14 @@ internal static class RunSettings
             "Random seed: the same seed gives the same run, event for event, on any machine"),
         make.Whole(
             "threads",
-            "Cores to use, for one run or for several side by side; they affect the speed, never the result",
+            "Number of cores to use; parallel runs share them. This affects the speed, never the result",
             new(1, 64),
             o => o.Threads,
             (o, n) => o with { Threads = (int)n }),
         make.Seconds(
             "duration",
-            "Maximum time to watch the network after the first broadcast, in s; it ends earlier once everything is delivered and no broadcast frame is under way",
+            "Maximum virtual time to simulate after the first broadcast, in s; the run ends earlier once everything is delivered "
+                + "and no broadcast frame is in flight",
             new(0.001, NumberRange.Seconds.Max),
             "10 s after the last broadcast and the last crash",
             o => o.Duration,
