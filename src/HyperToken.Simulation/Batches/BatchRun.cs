@@ -5,10 +5,10 @@ using HyperToken.Simulation.Runs;
 namespace HyperToken.Simulation.Batches;
 
 /// <summary>
-/// Makes the runs of a batch side by side, as many as there are cores and memory for. Runs that differ only in what follows the joining
-/// share one joined network, and each goes on with a copy. Neither changes a result.
+/// Executes the runs of a batch in parallel, as far as cores and memory allow. Runs that differ only after the peers have joined build
+/// their network once, and each continues with a copy. Neither parallelism nor sharing changes a result.
 /// </summary>
-/// <param name="runs">The checked options.</param>
+/// <param name="runs">The validated options of each run.</param>
 /// <param name="memoryBytes">The memory that all runs together may take. One run starts in any case.</param>
 /// <param name="progress">Receives the progress of the earliest run that has not ended.</param>
 internal sealed class BatchRun(IReadOnlyList<SimulationOptions> runs, long memoryBytes, IProgress<SimulationBatchProgress>? progress)
@@ -22,10 +22,10 @@ internal sealed class BatchRun(IReadOnlyList<SimulationOptions> runs, long memor
     /// <summary>The number of networks that were built, for tests.</summary>
     public int Builds { get; private set; }
 
-    /// <summary>The most runs that were under way at once, for tests.</summary>
+    /// <summary>The highest number of concurrent runs, for tests.</summary>
     public int MostAtOnce { get; private set; }
 
-    /// <summary>Returns a result for each run that was begun, in their order.</summary>
+    /// <summary>Returns one result for each run that started, in the order of the runs.</summary>
     public IReadOnlyList<SimulationResult> Run(CancellationToken stop)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
@@ -65,9 +65,9 @@ internal sealed class BatchRun(IReadOnlyList<SimulationOptions> runs, long memor
         return isLast || !mayKeep ? null : _networks[key] = new Lazy<SimulationRun>(() => Work(() => Build(number, stop)));
     }
 
-    /// <param name="number">The run.</param>
-    /// <param name="shared">Its network, or null.</param>
-    /// <param name="end">Is cancelled if the run fails, so that the failure does not wait for all other runs.</param>
+    /// <param name="number">The index of the run.</param>
+    /// <param name="shared">The network that the run shares with other runs, or null.</param>
+    /// <param name="end">Cancelled if the run fails, so that the failure is reported without waiting for the other runs.</param>
     private Task<SimulationResult> Start(int number, Lazy<SimulationRun>? shared, CancellationTokenSource end)
     {
         lock (_progressLock)
@@ -94,7 +94,10 @@ internal sealed class BatchRun(IReadOnlyList<SimulationOptions> runs, long memor
         }
     }
 
-    /// <summary>Returns a run with a network of its own. It lets go of the shared one, so that its memory is free after the last copy.</summary>
+    /// <summary>
+    /// Returns a run with a network of its own. Clears the reference to the shared network, so that it can be collected after the last
+    /// copy.
+    /// </summary>
     private SimulationRun Prepare(int number, ref Lazy<SimulationRun>? shared, CancellationToken stop)
     {
         var joined = shared?.Value;
@@ -109,7 +112,7 @@ internal sealed class BatchRun(IReadOnlyList<SimulationOptions> runs, long memor
         return run;
     }
 
-    /// <summary>Has a run take the cores that no other run needs, as while the others wait for its network, or have ended.</summary>
+    /// <summary>Lets a run use idle cores, for example while the other runs wait for its network or have finished.</summary>
     private SimulationRun WithCores(SimulationRun run)
     {
         run.World.Loop.Sharers = () => Volatile.Read(ref _working);
@@ -144,10 +147,10 @@ internal sealed class BatchRun(IReadOnlyList<SimulationOptions> runs, long memor
     }
 }
 
-/// <summary>Knows which options take effect only after the joining.</summary>
+/// <summary>Identifies the runs that can share a network after its peers have joined.</summary>
 internal static class JoinedNetwork
 {
-    /// <summary>Returns the options without those. Runs with equal keys are the same until their networks have joined.</summary>
+    /// <summary>Returns only the options that affect joining. Runs with equal keys are identical until their peers have joined.</summary>
     public static SimulationOptions KeyOf(SimulationOptions run) => new()
     {
         Peers = run.Peers,

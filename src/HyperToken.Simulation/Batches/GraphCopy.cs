@@ -3,10 +3,10 @@ using System.Runtime.CompilerServices;
 namespace HyperToken.Simulation.Batches;
 
 /// <summary>
-/// Copies an object with everything that it refers to. It goes by the fields, so the protocol's classes need no code for it, and new
-/// state cannot be forgotten. Libraries for deep copies would copy the contacts and tables too, which never change and are most of the memory.
+/// Deep-copies an object graph by reflecting over fields, so the protocol's classes need no copy code and new state cannot be overlooked.
+/// Deep-copy libraries would also copy the contacts and tables, which are immutable and take most of the memory.
 /// </summary>
-/// <remarks>The graph is walked once. That notes where each reference leads, so a copy has nothing to look up.</remarks>
+/// <remarks>The constructor walks the graph once and records the target of each reference, so making a copy needs no lookups.</remarks>
 internal sealed class GraphCopy
 {
     private const int Shared = -1;
@@ -23,7 +23,7 @@ internal sealed class GraphCopy
 
     /// <summary>Walks a graph. It must not change from now on.</summary>
     /// <param name="root">The original.</param>
-    /// <param name="replaced">Objects that are not copied, because each copy gets others in their place.</param>
+    /// <param name="replaced">Objects that are not copied, because each copy gets replacements for them.</param>
     public GraphCopy(object root, object[] replaced)
     {
         _root = replaced.Length;
@@ -31,7 +31,7 @@ internal sealed class GraphCopy
     }
 
     /// <summary>Returns a copy of the root. Several threads may call this at once.</summary>
-    /// <param name="replacements">An object for each of those that are replaced, in the same order.</param>
+    /// <param name="replacements">One replacement for each replaced object, in the same order.</param>
     public object Make(object[] replacements)
     {
         ArgumentOutOfRangeException.ThrowIfNotEqual(replacements.Length, _root);
@@ -116,7 +116,7 @@ internal sealed class GraphCopy
         }
     }
 
-    /// <summary>Turns references to originals into ones to their copies. It meets them in the order of the survey.</summary>
+    /// <summary>Redirects references from the originals to their copies. Visits them in the same order as <see cref="Survey"/>.</summary>
     private sealed class Redirection(List<int> targets, object[] copies) : IReferenceVisitor
     {
         private int _next;

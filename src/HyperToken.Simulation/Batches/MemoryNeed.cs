@@ -3,13 +3,13 @@ using HyperToken.Simulation.Options;
 
 namespace HyperToken.Simulation.Batches;
 
-/// <summary>Estimates the peak memory of runs, rather too high than too low. The figures are rounded up from measured runs.</summary>
+/// <summary>Estimates the peak memory of runs conservatively. The figures are rounded up from measured runs.</summary>
 internal static class MemoryNeed
 {
     /// <summary>The bytes that a batch may take: most of what is free now, in the machine or the container.</summary>
     public static long Available()
     {
-        // The runtime reads the system's figures only when it collects.
+        // The runtime refreshes its memory statistics only during a garbage collection.
         GC.Collect(0);
         var memory = GC.GetGCMemoryInfo();
         return (memory.TotalAvailableMemoryBytes - memory.MemoryLoadBytes) / 4 * 3;

@@ -12,9 +12,11 @@ internal interface IReferenceVisitor
     void Visit(ref object? reference);
 }
 
-/// <summary>What <see cref="GraphCopy"/> needs to know of a type.</summary>
-/// <param name="IsImmutable">Whether all copies can share its objects.</param>
-/// <param name="VisitAll">Shows a visitor each reference in an object that may lead to something mutable. Null if there is none.</param>
+/// <summary>The metadata that <see cref="GraphCopy"/> needs about a type.</summary>
+/// <param name="IsImmutable">Whether all copies can share instances of the type.</param>
+/// <param name="VisitAll">
+/// Calls a visitor for each reference in an object that may lead to mutable state. Null if the type has no such reference.
+/// </param>
 internal sealed record ObjectLayout(bool IsImmutable, Action<IReferenceVisitor, object>? VisitAll)
 {
     private const BindingFlags OwnFields = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;

@@ -2,13 +2,15 @@ using HyperToken.Overlay;
 
 namespace HyperToken.Simulation.Checking;
 
-/// <summary>Says where the promises to a subscription end. Each rule looks only at the faults, never at the nodes' state.</summary>
+/// <summary>
+/// Decides when a subscription's delivery guarantees do not apply. Each rule looks only at the faults, never at the nodes' state.
+/// </summary>
 internal sealed class Exceptions(ServiceHistory history, SubscriptionKind kind)
 {
-    /// <summary>A publisher that is replaced this soon after its last answer counts as crashed, and not as cut off.</summary>
+    /// <summary>A publisher that is replaced within this time after its last response counts as crashed rather than partitioned.</summary>
     private static readonly TimeSpan CrashWindow = TimeSpan.FromSeconds(25);
 
-    /// <summary>After so long, the cluster may have downed a node that still runs.</summary>
+    /// <summary>After an outage of this length, the cluster may have downed a node that is still running.</summary>
     private static readonly TimeSpan LongTrouble = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan CommitTime = TimeSpan.FromSeconds(1);
 
@@ -30,7 +32,7 @@ internal sealed class Exceptions(ServiceHistory history, SubscriptionKind kind)
             holder.Process.File is { IsIntact: true } && holder.At + CommitTime < holder.Process.EndedAt
             && !holder.Process.IsTroubled(holder.At, holder.At + CommitTime));
 
-    /// <summary>Returns false the first time, which is the creation of the subscription.</summary>
+    /// <summary>Records a start without a cursor. Returns false for the first such start, which creates the subscription.</summary>
     public bool OnBegunAnew(ProcessHistory process, Instant at)
     {
         _anew.Add((process, at));
@@ -48,7 +50,10 @@ internal sealed class Exceptions(ServiceHistory history, SubscriptionKind kind)
             && history.Processes.Exists(keeper => keeper.IsCalm(createdAt, at));
     }
 
-    /// <summary>Whether a node that was in touch with one process at its end is in touch with the next one at its start.</summary>
+    /// <summary>
+    /// Whether the next process must find the last saved cursor, because it has the same file or can reach a node that was connected to the
+    /// last process when that ended.
+    /// </summary>
     public bool MustFindLastSave(ProcessHistory last, ProcessHistory next, Instant at)
     {
         if (last.File is not null && last.File == next.File)
@@ -65,10 +70,13 @@ internal sealed class Exceptions(ServiceHistory history, SubscriptionKind kind)
         return keepers > Math.Max(0, nodes - AllKeepCursors) || history.IsOnlyRolling(end, at, exceptNode: last.Node);
     }
 
-    /// <summary>Whether a file that is still intact has got the cursor of one of these runs.</summary>
+    /// <summary>Whether an intact file holds the cursor of one of these runs.</summary>
     public bool FileHasCursor(IEnumerable<Run> runs) => runs.Any(FileHasCursor);
 
-    /// <summary>A subscription that begins anew is owed earlier messages only if a file has its earlier cursor.</summary>
+    /// <summary>
+    /// Returns the time from which messages must be delivered. A subscription that restarts without a cursor must receive earlier messages
+    /// only if a file holds its earlier cursor.
+    /// </summary>
     public Instant OwedSince(List<Run> runs)
     {
         var (since, lineageStart) = (Instant.Zero, 0);
@@ -106,7 +114,7 @@ internal sealed class Exceptions(ServiceHistory history, SubscriptionKind kind)
 
     /// <param name="message">A message that was lost without a gap.</param>
     /// <param name="runs">The runs of the subscription.</param>
-    /// <param name="followedSince">The time at which the subscription first got a message of the same process.</param>
+    /// <param name="followedSince">The time at which the subscription first received a message from the same publisher process.</param>
     public Excuse? OfLoss(MessageHistory message, List<Run> runs, Instant followedSince)
     {
         var publisher = message.Publisher;
@@ -122,14 +130,17 @@ internal sealed class Exceptions(ServiceHistory history, SubscriptionKind kind)
         if (!hasWitness || _anew.Skip(1).Any(anew => anew.At > followedSince))
             return Excuse.UnknownPublisher;
 
-        // If all others are cut off, so is the publisher.
+        // If all other nodes are cut off, so is the publisher.
         var hasCrashed = !publisher.HasStoppedInOrder || publisher.IsTroubled(message.At, publisher.EndedAt)
             || !history.Processes.Exists(other => other != publisher && other.IsCalm(publisher.EndedAt, publisher.EndedAt));
         var isInFlight = publisher.EndedAt - message.At < CrashWindow;
         return hasCrashed && isInFlight && history.Processes.Exists(other => SeesEndOf(other, publisher)) ? Excuse.InFlightAtCrash : null;
     }
 
-    /// <summary>A plain subscriber misses nothing while it and the publisher run, unless a trouble outlasts half the retention.</summary>
+    /// <summary>
+    /// Whether a plain subscriber must receive a message. It must miss nothing while it and the publisher run, unless an outage lasts
+    /// longer than half the retention.
+    /// </summary>
     public bool IsOwedToPlain(MessageHistory message, ProcessHistory subscriber)
     {
         var (from, publisher) = (message.At + -history.SettleTime, message.Publisher);
@@ -170,7 +181,10 @@ internal sealed class Exceptions(ServiceHistory history, SubscriptionKind kind)
     private Instant LastAnewBetween(Instant after, Instant until) =>
         _anew.Select(anew => anew.At).LastOrDefault(at => at > after && at <= until, Instant.Zero);
 
-    /// <summary>Another node takes a group over after a long trouble, or at once if it starts during a partition.</summary>
+    /// <summary>
+    /// Whether an outage may have split a group in two. Another node takes over the group after a long outage, or immediately if that node
+    /// starts during a partition.
+    /// </summary>
     private bool MayHaveSplit(ProcessHistory process, (Instant From, Instant To) trouble, Instant from, Instant to) =>
         trouble.From <= to && Instant.Min(trouble.To, process.EndedAt) + (2 * LongTrouble) >= from
         && (Instant.Min(trouble.To, process.EndedAt) - trouble.From > LongTrouble

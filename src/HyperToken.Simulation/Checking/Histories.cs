@@ -2,9 +2,9 @@ using HyperToken.Overlay;
 
 namespace HyperToken.Simulation.Checking;
 
-/// <summary>One process of a node, as an observer outside it sees it.</summary>
-/// <param name="name">Names it in findings.</param>
-/// <param name="node">Its node, which outlasts it.</param>
+/// <summary>The externally observable history of one process of a node.</summary>
+/// <param name="name">The name of the process in findings.</param>
+/// <param name="node">The name of its node, which stays the same across restarts.</param>
 /// <param name="startedAt">The time of its start.</param>
 /// <param name="file">Its log file, or null.</param>
 internal sealed class ProcessHistory(string name, string node, Instant startedAt, FileHistory? file)
@@ -15,23 +15,23 @@ internal sealed class ProcessHistory(string name, string node, Instant startedAt
 
     public FileHistory? File => file;
 
-    /// <summary>The time at which it began to stop in order, or never.</summary>
+    /// <summary>The time at which the process began a graceful shutdown, or never.</summary>
     public Instant StoppingAt { get; set; } = Instant.Never;
 
     public Instant EndedAt { get; set; } = Instant.Never;
 
-    /// <summary>Whether its orderly stop ran to the end.</summary>
+    /// <summary>Whether the graceful shutdown completed.</summary>
     public bool HasStoppedInOrder { get; set; }
 
-    /// <summary>The times in which it was paused, cut off, downed or not yet in its cluster.</summary>
+    /// <summary>The outages: periods in which the process was paused, cut off, downed or not yet in its cluster.</summary>
     public List<(Instant From, Instant To)> Troubles { get; } = [];
 
-    /// <summary>Whether it still runs, or has left a file that is intact.</summary>
+    /// <summary>Whether the process is still running, or has left an intact file.</summary>
     public bool IsLeftAtEnd => EndedAt == Instant.Never || file is { IsIntact: true };
 
     public bool IsTroubled(Instant from, Instant to) => Troubles.Exists(trouble => trouble.From <= to && from <= trouble.To);
 
-    /// <summary>Whether it ran from one time to another without any trouble, and was not stopping.</summary>
+    /// <summary>Whether the process ran throughout a period without an outage, and was not shutting down.</summary>
     public bool IsCalm(Instant from, Instant to) => startedAt <= from && to <= Instant.Min(StoppingAt, EndedAt) && !IsTroubled(from, to);
 
     public override string ToString() => name;
@@ -47,9 +47,9 @@ internal sealed class FileHistory
 
 /// <summary>A published message.</summary>
 /// <param name="publisher">The process that published it.</param>
-/// <param name="number">Counts the messages of that process.</param>
+/// <param name="number">Its number among the messages of that process.</param>
 /// <param name="topic">Its topic, or empty for a broadcast of the peer.</param>
-/// <param name="at">The time of the call.</param>
+/// <param name="at">The time of the publish call.</param>
 internal class MessageHistory(ProcessHistory publisher, ulong number, string topic, Instant at)
 {
     public ProcessHistory Publisher => publisher;
@@ -60,10 +60,10 @@ internal class MessageHistory(ProcessHistory publisher, ulong number, string top
 
     public Instant At => at;
 
-    /// <summary>Whether the call has succeeded.</summary>
+    /// <summary>Whether the publish call has succeeded.</summary>
     public bool IsAccepted { get; set; }
 
-    /// <summary>Its number among its publisher's broadcasts, or 0 if the observer does not know one.</summary>
+    /// <summary>The sequence number of its broadcast, or 0 if the observer does not know it.</summary>
     public ulong Sequence { get; set; }
 
     /// <summary>The other processes that are known to have received its broadcast, and when.</summary>
@@ -72,12 +72,12 @@ internal class MessageHistory(ProcessHistory publisher, ulong number, string top
     public override string ToString() => FormattableString.Invariant($"message {number} of {publisher} from {at.Micros / 1e6:0.000} s");
 }
 
-/// <summary>A gap as a subscriber was told it.</summary>
+/// <summary>A gap as it was reported to a subscriber.</summary>
 /// <param name="Publisher">The process whose messages are lost, or null if the gap names none.</param>
-/// <param name="Count">Their number, or null if it is unknown.</param>
+/// <param name="Count">The number of lost messages, or null if it is unknown.</param>
 internal sealed record GapHistory(ProcessHistory? Publisher, long? Count)
 {
-    /// <summary>The <see cref="MessageHistory.Sequence"/> of the first of them, or 0 if the observer does not know it.</summary>
+    /// <summary>The <see cref="MessageHistory.Sequence"/> of the first lost message, or 0 if the observer does not know it.</summary>
     public ulong First { get; init; }
 
     public bool Names(MessageHistory message) =>
@@ -86,7 +86,7 @@ internal sealed record GapHistory(ProcessHistory? Publisher, long? Count)
 
 internal enum SubscriptionKind
 {
-    /// <summary>It ends with its process.</summary>
+    /// <summary>A subscription that ends with its process.</summary>
     Plain,
     Named,
     Group,

@@ -3,14 +3,14 @@ using HyperToken.Overlay;
 namespace HyperToken.Simulation.Checking;
 
 /// <summary>
-/// Records what happened to the processes and messages of a service, and which promises were broken. It knows only what an observer outside
-/// the nodes can see, so it judges simulated services and real processes alike.
+/// Records what happened to the processes and messages of a service, and which guarantees were violated. It uses only externally observable
+/// events, so it can check both simulated services and real processes.
 /// </summary>
 internal sealed class ServiceHistory
 {
     private readonly List<SubscriptionChecker> _subscriptions = [];
 
-    /// <summary>The time in which two running nodes find each other, and exchange what they know.</summary>
+    /// <summary>The time that two running nodes need to connect and exchange their state.</summary>
     public TimeSpan SettleTime { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>How long a node without a file keeps a message.</summary>
@@ -25,20 +25,22 @@ internal sealed class ServiceHistory
 
     public IReadOnlyList<SubscriptionChecker> Subscriptions => _subscriptions;
 
-    /// <summary>The first violation of each promise.</summary>
+    /// <summary>The first violation of each guarantee.</summary>
     public Dictionary<string, string> Violations { get; } = [];
 
-    /// <summary>How often each documented exception has explained what would be a violation otherwise.</summary>
+    /// <summary>How often each documented exemption has applied.</summary>
     public Dictionary<Excuse, int> Excuses { get; } = [];
 
-    /// <summary>Begins the history of a subscription. A plain one needs another for each process.</summary>
+    /// <summary>Starts the history of a subscription. A plain subscription needs a new history for each process.</summary>
     public SubscriptionChecker Add(SubscriptionKind kind, string name, string topic)
     {
         _subscriptions.Add(new SubscriptionChecker(this, kind, name, topic));
         return _subscriptions[^1];
     }
 
-    /// <summary>Checks that every subscription has got what it is owed. Call it when all nodes have run undisturbed for a while.</summary>
+    /// <summary>
+    /// Checks that every subscription has received all expected messages. Call this after all nodes have run without faults for a while.
+    /// </summary>
     public void Finish(Instant now) => _subscriptions.ForEach(subscription => subscription.Finish(now));
 
     public void Violate(string promise, Instant at, FormattableString figures) =>
@@ -46,24 +48,26 @@ internal sealed class ServiceHistory
 
     public void Count(Excuse excuse) => Excuses[excuse] = Excuses.GetValueOrDefault(excuse) + 1;
 
-    /// <summary>Whether a process had any trouble between two times, other than the usual moment in which it joins its cluster.</summary>
+    /// <summary>
+    /// Whether a process had an outage during a period, not counting the short time that it normally needs to join its cluster.
+    /// </summary>
     public bool IsTroubledSinceStart(ProcessHistory process, Instant from, Instant to) => process.Troubles.Exists(trouble =>
         trouble.From <= to && from <= trouble.To
             && !(IsCluster && trouble.From == process.StartedAt && trouble.To - trouble.From < SettleTime / 4));
 
-    /// <summary>Whether two processes have been calm for long enough to know each other's state at a time.</summary>
+    /// <summary>Whether two processes have been healthy for long enough to know each other's state at the given time.</summary>
     public bool AreInTouch(ProcessHistory one, ProcessHistory other, Instant at) =>
         one.IsCalm(at + -SettleTime, at) && other.IsCalm(at + -SettleTime, at);
 
-    /// <summary>Whether two processes were in touch for a whole settle time after a time.</summary>
+    /// <summary>Whether two processes were both healthy for a whole <see cref="SettleTime"/> at some point after the given time.</summary>
     public bool GetInTouch(ProcessHistory one, ProcessHistory other, Instant after) =>
         one.Troubles.Concat(other.Troubles).Select(trouble => trouble.To + TimeSpan.FromMilliseconds(1))
             .Concat([after, one.StartedAt, other.StartedAt])
             .Any(from => from >= after && from != Instant.Never && AreInTouch(one, other, from + SettleTime));
 
     /// <summary>
-    /// Whether nothing but a rolling restart happened between two times: no trouble, and each process that ended did so in order, while
-    /// another one was there to take over. One node may do anything.
+    /// Whether a period saw at most a rolling restart: there was no outage, and each process that ended shut down gracefully while another
+    /// process was available to take over. The node <paramref name="exceptNode"/> is ignored.
     /// </summary>
     public bool IsOnlyRolling(Instant from, Instant to, string exceptNode)
     {
@@ -78,16 +82,16 @@ internal sealed class ServiceHistory
     }
 }
 
-/// <summary>The exceptions to the promises. The table in docs/named-subscriptions.md names the same ones, and no other.</summary>
+/// <summary>The exemptions from the delivery guarantees. The table in docs/named-subscriptions.md lists exactly the same cases.</summary>
 internal enum Excuse
 {
-    /// <summary>No copy of a cursor was left, and the subscription began anew with a warning.</summary>
+    /// <summary>No copy of a cursor was left, and the subscription restarted without one and logged a warning.</summary>
     CursorLost,
 
-    /// <summary>No node with the last save of a cursor could be reached at a restart, so messages may repeat without a mark.</summary>
+    /// <summary>No node with the last saved cursor was reachable at a restart, so redeliveries may be unmarked.</summary>
     LastSaveAway,
 
-    /// <summary>Both sides of a long partition ran a group, so messages may repeat without a mark.</summary>
+    /// <summary>Both sides of a long partition ran a group, so redeliveries may be unmarked.</summary>
     TwoHalves,
 
     /// <summary>A publisher without a file crashed before its last messages had left it.</summary>

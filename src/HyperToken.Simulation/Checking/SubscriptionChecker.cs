@@ -3,7 +3,9 @@ using HyperToken.Overlay.Log;
 
 namespace HyperToken.Simulation.Checking;
 
-/// <summary>Judges one subscription over all its processes. Tell it the events in the order of their times.</summary>
+/// <summary>
+/// Checks the delivery guarantees of one subscription across all its processes. Report events to it in chronological order.
+/// </summary>
 internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKind kind, string name, string topic)
 {
     public const string NoSilentLoss = "an accepted message is handled, or reported as a gap";
@@ -17,7 +19,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     public const string OrderlyStop = "an orderly stop repeats nothing";
     public const string FewMarks = "marks cover a few seconds";
 
-    /// <summary>More than the time for which a subscription takes a lease.</summary>
+    /// <summary>An upper bound on the duration of a subscription's lease.</summary>
     private static readonly TimeSpan LeaseTime = TimeSpan.FromSeconds(6);
 
     private readonly Queue<Instant> _recent = [];
@@ -26,7 +28,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     private readonly Dictionary<(ProcessHistory Subscriber, ProcessHistory Publisher), ulong> _latest = [];
     private readonly Dictionary<(ProcessHistory Publisher, int Key), ulong> _latestOfKey = [];
 
-    /// <summary>The messages that a handler has failed at, has taken long for, or could not read. They may come late.</summary>
+    /// <summary>The messages for which a handler failed or was slow, or that it could not read. They may be delivered late.</summary>
     private readonly HashSet<MessageHistory> _troubled = [];
     private readonly HashSet<MessageHistory> _confirmed = [];
 
@@ -44,20 +46,20 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     /// <summary>Returns the key by which a message is ordered. Null if there are no keys.</summary>
     public Func<MessageHistory, int>? KeyOf { get; set; }
 
-    /// <summary>The time of its latest message or gap.</summary>
+    /// <summary>The time of the subscription's latest message or gap.</summary>
     public Instant MovedAt { get; private set; }
 
-    /// <summary>Notes that a process runs the subscription, or is a member of the group.</summary>
+    /// <summary>Records that a process runs the subscription, or is a member of the group.</summary>
     /// <param name="process">The process.</param>
-    /// <param name="since">The time from which a new subscription is owed messages.</param>
-    /// <param name="at">The time at which it has begun.</param>
+    /// <param name="since">The time from which a new subscription must receive messages.</param>
+    /// <param name="at">The time at which the subscription started in this process.</param>
     public void OnBegun(ProcessHistory process, Instant since, Instant at)
     {
         _runs.Add(new Run(process, since, at));
         _needlessMarks = 0;
     }
 
-    /// <summary>Notes that a process has found no cursor. That comes before <see cref="OnBegun"/>.</summary>
+    /// <summary>Records that a process found no cursor. Call this before <see cref="OnBegun"/>.</summary>
     public void OnBegunAnew(ProcessHistory process, Instant at, bool hasWarned)
     {
         var mustFind = _exceptions.MustFindCursor(_runs, process, at);
@@ -70,7 +72,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
             history.Violate(LostCursorWarns, at, $"{name} begins anew on {process}");
     }
 
-    /// <summary>Notes that a handler begins with a message, and has just read its mark.</summary>
+    /// <summary>Records that a handler has started on a message, and whether the message is marked as a possible redelivery.</summary>
     public void OnReceived(ProcessHistory process, MessageHistory message, bool isMarked, Instant at)
     {
         MovedAt = at;
@@ -92,12 +94,14 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
             receipt.ConfirmedAt = at;
     }
 
-    /// <summary>Notes that an attempt will not simply succeed. From then on, only a confirmation counts as handling the message.</summary>
+    /// <summary>
+    /// Records that an attempt will fail or be slow. From then on, the message counts as handled only when it is confirmed.
+    /// </summary>
     public void OnTrouble(MessageHistory message) => _troubled.Add(message);
 
     public void OnParked(MessageHistory message) => _setAside.Add(message);
 
-    /// <summary>Notes that an operator has asked for messages again.</summary>
+    /// <summary>Records that an operator has rewound the subscription.</summary>
     public void OnRewound() => _isRewound = true;
 
     public void OnUnreadable(GapHistory gap, Instant at)
@@ -118,7 +122,9 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
             history.Violate(NoFalseGap, at, $"{name} on {process} gives up {kept}");
     }
 
-    /// <summary>Returns the owed messages that were neither delivered nor reported, each with the exception that explains it.</summary>
+    /// <summary>
+    /// Returns the expected messages that were neither delivered nor reported as a gap, each with the exemption that applies, if any.
+    /// </summary>
     public IEnumerable<(MessageHistory Message, Excuse? Excuse)> Missing()
     {
         var owedSince = _exceptions.OwedSince(_runs);
@@ -139,7 +145,9 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         }
     }
 
-    /// <summary>A group begins with its first dispatcher, which other members do not wait for.</summary>
+    /// <summary>
+    /// The time from which messages are expected. A group starts with its first dispatcher, which other members do not wait for.
+    /// </summary>
     private Instant Since => kind == SubscriptionKind.Group ? Instant.Max(_runs[0].Since, _exceptions.CreatedAt) : _runs[0].Since;
 
     private IEnumerable<MessageHistory> Outstanding() => _runs.Count == 0 ? [] : history.Messages.Where(message =>
@@ -147,7 +155,10 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         && !(_troubled.Contains(message) ? _confirmed.Contains(message) : _receipts.ContainsKey(message))
         && (kind != SubscriptionKind.Plain || _exceptions.IsOwedToPlain(message, _runs[0].Process)));
 
-    /// <summary>A gap without numbers covers as many messages as it counts. Without a count, it covers those that are gone.</summary>
+    /// <summary>
+    /// Removes the lost messages that gaps without sequence numbers account for. Such a gap covers as many messages as its count. Without a
+    /// count, it covers the messages that no node has retained.
+    /// </summary>
     private (MessageHistory Message, Excuse? Excuse)[] WithoutUnplacedGaps(
         ProcessHistory publisher, (MessageHistory Message, Excuse? Excuse)[] lost)
     {
@@ -165,8 +176,8 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
         : _exceptions.OfLoss(message, _runs, _firstReceiptOf.GetValueOrDefault(message.Publisher, Instant.Never));
 
     /// <summary>
-    /// A named subscription goes back only for a message with trouble or after a late cursor, with marks. A plain one waits only for a
-    /// while.
+    /// Checks each publisher's order. A named subscription may deliver an earlier message only if it is marked, and only after a failed
+    /// attempt, a rewind or a cursor that was found late. A plain subscription waits for a missing message only for a limited time.
     /// </summary>
     private void CheckOrder(ProcessHistory process, MessageHistory message, bool isMarked, Instant at)
     {
@@ -197,7 +208,10 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
             history.Violate(KeyOrder, at, $"{name} on {process} gets {message} after number {latest}");
     }
 
-    /// <summary>A restart that finds the last save marks only what its lease covers, for each publisher.</summary>
+    /// <summary>
+    /// Checks that few first deliveries are marked. A restart that finds the last saved cursor marks only the messages that its lease
+    /// covers, for each publisher.
+    /// </summary>
     private void CheckMarks(ProcessHistory process, bool isMarked, Instant at)
     {
         _needlessMarks = isMarked ? _needlessMarks + 1 : 0;
@@ -230,7 +244,7 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
     {
         public Instant ConfirmedAt { get; set; } = Instant.Never;
 
-        /// <summary>Whether it was confirmed in time for the last save of an orderly stop.</summary>
+        /// <summary>Whether the message was confirmed in time for the last cursor save of a graceful shutdown.</summary>
         public bool IsFinal(ServiceHistory history) =>
             Process.HasStoppedInOrder && ConfirmedAt < Process.StoppingAt + (NamedSubscription.DrainLimit * 0.9)
             && !Process.IsTroubled(Process.StoppingAt + -history.SettleTime, Process.EndedAt);
@@ -239,6 +253,6 @@ internal sealed class SubscriptionChecker(ServiceHistory history, SubscriptionKi
 
 /// <summary>A process in which a subscription has begun.</summary>
 /// <param name="Process">The process.</param>
-/// <param name="Since">The time from which a new subscription is owed messages.</param>
-/// <param name="At">The time at which it has begun.</param>
+/// <param name="Since">The time from which a new subscription must receive messages.</param>
+/// <param name="At">The time at which the subscription started in this process.</param>
 internal sealed record Run(ProcessHistory Process, Instant Since, Instant At);

@@ -10,8 +10,8 @@ using HyperToken.Simulation.Runs;
 namespace HyperToken.Simulation.Claims;
 
 /// <summary>
-/// The claims of a simulation and what becomes of them. Workers may write at the same time: each claim has one request at a time, and
-/// each peer is told once.
+/// Tracks the claims of a simulation and their outcomes. Workers may write concurrently, because each claim has one request at a time and
+/// each peer is notified once.
 /// </summary>
 internal sealed class ClaimLog
 {
@@ -29,7 +29,7 @@ internal sealed class ClaimLog
     private readonly Instant[] _contradictedAt;
     private readonly Instant[][] _announcedAt;
 
-    /// <summary>The second claims, except those whose authors were told that nobody keeps them.</summary>
+    /// <summary>The contradicting claims. An entry is null if no keeper accepted the claim.</summary>
     private readonly Claim?[] _seconds;
 
     public ClaimLog(SimulationOptions options)
@@ -50,10 +50,10 @@ internal sealed class ClaimLog
             Array.Fill(_announcedAt[i] = new Instant[options.Peers], Instant.Never);
     }
 
-    /// <summary>The number of requests that have not ended.</summary>
+    /// <summary>The number of pending requests.</summary>
     public int Open => _states.Count(state => state is ClaimState.Making or ClaimState.Finding);
 
-    /// <summary>The end of the partition in which claims are made, or zero. Broadcasts have another one later.</summary>
+    /// <summary>The end of the partition during the claim phase, or zero. The broadcast phase has its own partition later.</summary>
     public Instant HealedAt { get; set; }
 
     /// <summary>The keys of the claims that were made, and that the latest search did not find.</summary>
@@ -61,7 +61,7 @@ internal sealed class ClaimLog
 
     public static PeerId KeyOf(SimulationOptions options, int number) => PeerId.Derive(options.Seed ^ Draw.Salt("claims"), (ulong)number);
 
-    /// <summary>Returns the claim with a number, or one that contradicts it, as a peer makes it.</summary>
+    /// <summary>Creates the claim with the given number, or a claim that contradicts it, and records that a peer is making it.</summary>
     public Claim Make(int number, bool isSecond, Instant now)
     {
         var author = _authors[(number + (isSecond ? 1 : 0)) % _authors.Length];
@@ -74,7 +74,7 @@ internal sealed class ClaimLog
         return claim;
     }
 
-    /// <summary>Returns the key of a claim as a peer looks for it.</summary>
+    /// <summary>Records that a peer starts searching for a claim, and returns the claim's key.</summary>
     public PeerId Find(int number, Instant now)
     {
         if (_states[number] is ClaimState.Made or ClaimState.Found or ClaimState.Lost)
@@ -104,7 +104,7 @@ internal sealed class ClaimLog
         }
     }
 
-    /// <summary>Records that the searches are over. Claims that nobody has found until now are lost.</summary>
+    /// <summary>Records that the searches are over. Claims that have not been found count as lost.</summary>
     public void EndSearches()
     {
         for (var number = 0; number < _states.Length; number++)
@@ -114,17 +114,19 @@ internal sealed class ClaimLog
         }
     }
 
-    /// <summary>Records that a peer was told of a contradiction.</summary>
+    /// <summary>Records that a peer was notified of a contradiction.</summary>
     public void Contradicted(in PeerId key, int peer, Instant now)
     {
         if (_numbers[key] is var number && number < _announcedAt.Length)
             _announcedAt[number][peer] = Instant.Min(_announcedAt[number][peer], now);
     }
 
-    /// <summary>Whether every live peer was told of all contradictions.</summary>
+    /// <summary>Whether every live, honest peer was notified of all contradictions.</summary>
     public bool IsEverybodyTold(SimulationWorld world) => Array.TrueForAll(_announcedAt, told => world.Alive.All(peer => IsHostile(world, peer.Index) || told[peer.Index] != Instant.Never));
 
-    /// <summary>Whether a peer has yet to be told of a contradiction. There is none if one of the two claims found no keeper.</summary>
+    /// <summary>
+    /// Whether a peer has yet to be notified of a contradiction. A contradiction counts only if both claims found a keeper.
+    /// </summary>
     public bool IsUntold(int peer) => Enumerable.Range(0, _announcedAt.Length)
         .Any(number => _seconds[number] is not null && _states[number] != ClaimState.Refused && _announcedAt[number][peer] == Instant.Never);
 

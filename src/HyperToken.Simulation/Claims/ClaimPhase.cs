@@ -6,8 +6,8 @@ using HyperToken.Simulation.Runs;
 namespace HyperToken.Simulation.Claims;
 
 /// <summary>
-/// Random peers make claims. Time passes, with churn. Some claims are contradicted, and at last other random peers look for each claim.
-/// In a partition, the contradicted claims and their contradictions are made while it lasts, on different sides.
+/// Runs the claim phase. Random peers make claims, and then time passes, with churn. Next, some claims are contradicted. Finally, other
+/// random peers search for each claim. With a partition, a claim and its contradiction are made on opposite sides while it lasts.
 /// </summary>
 internal sealed class ClaimPhase
 {
@@ -54,7 +54,7 @@ internal sealed class ClaimPhase
         Find();
     }
 
-    /// <summary>Lets a random peer look for each claim.</summary>
+    /// <summary>Searches for each claim from a random peer.</summary>
     public void Find()
     {
         Order(_world.Options.Claims, number => new PeerCommand.FindClaim(number));
@@ -62,7 +62,7 @@ internal sealed class ClaimPhase
             _log.EndSearches();
     }
 
-    /// <summary>Lets random honest peers do something for each number, and waits for the end of it. Returns the peers.</summary>
+    /// <summary>Schedules each command on a random honest peer, and waits for all requests to complete. Returns the chosen peers.</summary>
     private int[] Order(int count, Func<int, PeerCommand> command, Func<int, int, bool>? isFit = null)
     {
         var alive = _world.Alive.Select(peer => peer.Index).Where(peer => _world.HostileKeepers?.Contains(peer) != true).ToArray();
@@ -70,7 +70,7 @@ internal sealed class ClaimPhase
         var at = _world.Loop.Now;
         for (var number = 0; number < count; number++)
         {
-            // Perhaps nobody is up, or nobody on the other side of a partition.
+            // There may be no live peer, or none on the other side of a partition.
             if (!Array.Exists(alive, peer => isFit?.Invoke(number, peer) != false))
                 continue;
 

@@ -6,8 +6,8 @@ using HyperToken.Simulation.Options;
 namespace HyperToken.Simulation.Claims;
 
 /// <summary>
-/// Hostile peers that sit closer to the key of a claim than all others. They join like everybody. Then they name only each other in
-/// lookups, say that they keep every claim, and return none.
+/// Hostile peers whose ids are closer to the key of a claim than those of all honest peers. They join normally. Afterwards they return only
+/// each other in lookups, pretend to keep every claim, and return no claims.
 /// </summary>
 internal sealed class HostileKeepers
 {
@@ -31,12 +31,12 @@ internal sealed class HostileKeepers
         }
     }
 
-    /// <summary>Whether the peers have begun to lie. Set this while the workers rest.</summary>
+    /// <summary>Whether the peers have begun to lie. Set this while the workers are paused.</summary>
     public bool AreLying { get; set; }
 
     public bool Contains(int peer) => peer >= _first;
 
-    /// <summary>Returns a hostile peer's answer to a frame, or null if it follows the protocol.</summary>
+    /// <summary>Returns a hostile peer's forged response to a frame, or null if the peer follows the protocol.</summary>
     public Frame? LieOf(int peer, Frame frame) => !AreLying || !Contains(peer) ? null : frame switch
     {
         FindNodeFrame find => new FindNodeReplyFrame(find.Request, [.. _byKey[(peer - _first) / _perKey].Take(find.Count)]),

@@ -3,7 +3,7 @@ using HyperToken.Overlay;
 namespace HyperToken.Simulation.Engine;
 
 /// <summary>
-/// Derives random-looking numbers from their arguments alone (the chained finaliser of SplitMix64). Whatever is drawn for a
+/// Derives random-looking numbers from their arguments alone (the chained finaliser of SplitMix64). The value drawn for a
 /// link or a frame is therefore the same, in whichever order it is requested. Integers only.
 /// </summary>
 internal static class Draw

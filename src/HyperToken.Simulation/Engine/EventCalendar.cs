@@ -5,7 +5,7 @@ namespace HyperToken.Simulation.Engine;
 
 /// <summary>
 /// The events from one worker's peers to another's, grouped by time window. The sending worker writes while it processes a
-/// window. The receiver takes its events between two windows, when all workers rest.
+/// window. The receiver takes its events between two windows, when all workers are paused.
 /// </summary>
 internal sealed class EventCalendar
 {

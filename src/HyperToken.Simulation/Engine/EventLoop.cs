@@ -6,7 +6,7 @@ namespace HyperToken.Simulation.Engine;
 
 /// <summary>
 /// Advances the workers through virtual time, one window after another. No frame arrives in the window in which it was sent, so
-/// the workers are independent within a window. Between windows they rest, and the simulation evaluates the state.
+/// the workers are independent within a window. Between windows they pause, and the simulation evaluates the state.
 /// </summary>
 internal sealed class EventLoop
 {
@@ -28,7 +28,7 @@ internal sealed class EventLoop
     /// <summary>The real time spent on processing events.</summary>
     public TimeSpan Elapsed => _clock.Elapsed;
 
-    /// <summary>Returns the number of simulations that share the cores at the moment. The loop takes its part of them.</summary>
+    /// <summary>Returns the number of simulations that currently share the cores. The loop uses its share of them.</summary>
     public Func<int> Sharers { get; set; } = static () => 1;
 
     private int Threads => Math.Max(1, _workers.Length / Sharers());

@@ -34,7 +34,7 @@ internal sealed class Worker
     /// <summary>The number of frames and timers processed.</summary>
     public long Events { get; private set; }
 
-    /// <summary>The number of broadcast frames under way, as counted by this worker: sent by its peers minus received by them.</summary>
+    /// <summary>The number of broadcast frames in flight, as counted by this worker: sent by its peers minus received by them.</summary>
     public long UnderWay { get; private set; }
 
     /// <summary>Working memory for the worker's peers. They share it, because only one of them runs at a time.</summary>
@@ -56,7 +56,7 @@ internal sealed class Worker
     /// <summary>Whether a time is later than the window in progress, so that an event can still be scheduled for it.</summary>
     public bool IsLater(Instant time) => time.Micros / _windowMicros > _window;
 
-    /// <summary>Returns all events from this worker's peers that have not been processed. Call this only while the workers rest.</summary>
+    /// <summary>Returns all events from this worker's peers that have not been processed. Call this only while the workers are paused.</summary>
     public IEnumerable<SimulatedEvent> Pending() => _toWorkers.SelectMany(calendar => calendar.Pending());
 
     /// <summary>Wakes one of this worker's peers at a time.</summary>
@@ -66,7 +66,7 @@ internal sealed class Worker
     /// <summary>Counts a frame as sent (+1) or arrived (-1). Only payload and control frames of broadcasts count.</summary>
     public void CountUnderWay(Frame frame, int change) => UnderWay += Measures.FrameUses.BelongsToBroadcast(frame.Kind) ? change : 0;
 
-    /// <summary>Collects the events of a window from all workers. Call this only while the workers rest.</summary>
+    /// <summary>Collects the events of a window from all workers. Call this only while the workers are paused.</summary>
     public void Prepare(long window, ReadOnlySpan<Worker> workers, int self)
     {
         _window = window;

@@ -5,8 +5,8 @@ using HyperToken.Simulation.Runs;
 namespace HyperToken.Simulation.Measures;
 
 /// <summary>
-/// How many peers the broadcasts reached, out of those that they should reach: all peers that were up from the start of a
-/// broadcast to the end of the simulation, except its origin.
+/// Delivery statistics of the broadcasts. A broadcast is expected at every peer that was up from its publication to the end of the
+/// simulation, except its origin.
 /// </summary>
 internal sealed record Reach
 {
@@ -54,8 +54,8 @@ internal sealed record Reach
     }
 
     /// <summary>
-    /// Counts the expected deliveries of some broadcasts, and those that are missing without an explanation. Returns the latencies of the
-    /// others in ascending order.
+    /// Counts the expected deliveries of some broadcasts, and the misses that no partition explains. Also returns the latencies of the
+    /// successful deliveries in ascending order.
     /// </summary>
     private static (long Should, long Unexplained, List<int> Latencies) Count(SimulationWorld world, SimulatedPeer[] alive, int[] numbers)
     {

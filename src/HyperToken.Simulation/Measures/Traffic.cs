@@ -13,7 +13,9 @@ internal sealed class Traffic
 
     public long PayloadFramesSent => _frames[(int)FrameKind.Broadcast];
 
-    /// <summary>Payloads sent. A chunk of a large one counts as its share, and a pack as its messages.</summary>
+    /// <summary>
+    /// The number of payloads sent. A chunk counts as its fraction of a large payload, and a pack as its number of messages.
+    /// </summary>
     public double PayloadsSent { get; private set; }
 
     /// <summary>The part of <see cref="PayloadsSent"/> that was sent on request for repair.</summary>
@@ -145,6 +147,6 @@ internal static class FrameUses
         _ => FrameUse.Other,
     };
 
-    /// <summary>Whether a broadcast is unfinished while such a frame is under way.</summary>
+    /// <summary>Whether a broadcast is unfinished while such a frame is in flight.</summary>
     public static bool BelongsToBroadcast(FrameKind kind) => Of(kind) is FrameUse.Payload or FrameUse.Control;
 }

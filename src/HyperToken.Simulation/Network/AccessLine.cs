@@ -6,7 +6,7 @@ namespace HyperToken.Simulation.Network;
 /// <summary>The line between a peer and the network, whose bandwidth all its links share. A struct, because each of a million peers has one.</summary>
 internal struct AccessLine
 {
-    /// <summary>Shorter frames pass longer ones, as in the queue of a live link.</summary>
+    /// <summary>Frames up to this size overtake longer ones, as in the queue of a live link.</summary>
     private const int LargeFrameBytes = 8 << 10;
 
     private long _sendingUntil;
@@ -22,8 +22,8 @@ internal struct AccessLine
     }
 
     /// <summary>
-    /// Returns the departure time of a frame. With limited bandwidth, frames leave one after another. Small ones pass the large ones that
-    /// wait, as they do on live links and with the fair queues of operating systems.
+    /// Returns the departure time of a frame. With limited bandwidth, frames leave one after another. Small frames overtake queued large
+    /// ones, as they do on live links and in the fair queues of operating systems.
     /// </summary>
     public Instant Depart(Instant ready, Frame frame, long bandwidth)
     {
@@ -36,12 +36,12 @@ internal struct AccessLine
             return new Instant(_sendingUntil);
         }
 
-        // A large frame that is leaving is not interrupted.
+        // A large frame that is being transmitted is not interrupted.
         var start = _smallUntil > ready.Micros ? _smallUntil : ready.Micros + Math.Min(wait, _largeMicros);
         _smallUntil = start + micros;
         return new Instant(_smallUntil);
     }
 
-    /// <summary>Returns the time that a frame takes up the peer's line, in either direction.</summary>
+    /// <summary>Returns the transmission time of a frame on the peer's line, in either direction.</summary>
     private static long MicrosOf(Frame frame, long bandwidth) => Math.Max(1, FrameCodec.LengthOf(frame) * 1_000_000L / bandwidth);
 }

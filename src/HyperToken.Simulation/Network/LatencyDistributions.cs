@@ -48,8 +48,8 @@ internal sealed class LogNormalDistribution : ILatencyDistribution
 }
 
 /// <summary>
-/// The distribution for a matrix. Peers live in random regions, and links between the same two vary by up to 10 % in either direction. If
-/// the matrix has a row for every peer, its figures are those of the links.
+/// The distribution for a latency matrix. Peers are assigned to random regions, and links between the same two regions vary by up to 10 %
+/// in either direction. If the matrix has a row for every peer, its values are used unchanged.
 /// </summary>
 internal sealed class RegionDistribution : ILatencyDistribution
 {
@@ -62,7 +62,7 @@ internal sealed class RegionDistribution : ILatencyDistribution
     }
 
     /// <param name="micros">The matrix.</param>
-    /// <param name="regions">The peers' rows, or null if each has its own.</param>
+    /// <param name="regions">Maps peers to rows, or null if each peer has its own row.</param>
     public RegionDistribution(int[,] micros, RegionMap? regions)
     {
         (_micros, _regions) = (micros, regions);
@@ -80,7 +80,7 @@ internal sealed class RegionDistribution : ILatencyDistribution
         return Math.Max(1_000, (middle * 9 / 10) + Draw.Below(bits, (middle / 5) + 1));
     }
 
-    /// <summary>LINQ would box each of the millions of numbers in a measured matrix.</summary>
+    /// <summary>Uses a loop, because LINQ would box each of the millions of numbers in a measured matrix.</summary>
     private static int Shortest(int[,] micros)
     {
         var shortest = int.MaxValue;

@@ -61,7 +61,7 @@ internal sealed class LinkModel
     /// <summary>The partition, or null if there is none.</summary>
     public Partition? Partition => _partition;
 
-    /// <summary>Ends all losses and the partition. Call this only while the workers rest.</summary>
+    /// <summary>Ends all losses and the partition. Call this only while the workers are paused.</summary>
     public void EndFaults()
     {
         _lossBelow = 0;

@@ -43,7 +43,7 @@ internal sealed class Partition
         return isFromPart == IsCutOff(receiver) || (_options.IsOneWay && !isFromPart);
     }
 
-    /// <summary>Whether the partition separates two peers at some time.</summary>
+    /// <summary>Whether two peers are on opposite sides of the partition.</summary>
     public bool Parts(int one, int other) => IsCutOff(one) != IsCutOff(other);
 
     /// <summary>Whether nothing that one peer sends can reach the other between two times.</summary>

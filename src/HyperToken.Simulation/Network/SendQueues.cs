@@ -5,7 +5,7 @@ using HyperToken.Overlay.Supernode;
 
 namespace HyperToken.Simulation.Network;
 
-/// <summary>Counts by link what has left a peer's <see cref="AccessLine"/> and what waits for it, as live links do.</summary>
+/// <summary>Counts the bytes that each link has sent and queued on a peer's <see cref="AccessLine"/>, as live links do.</summary>
 internal sealed class SendQueues
 {
     private readonly PriorityQueue<(PeerId To, int Bytes), long> _byDeparture = new();

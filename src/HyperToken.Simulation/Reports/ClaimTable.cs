@@ -2,7 +2,7 @@ using HyperToken.Simulation.Results;
 
 namespace HyperToken.Simulation.Reports;
 
-/// <summary>What became of the claims.</summary>
+/// <summary>The table of claim outcomes.</summary>
 internal static class ClaimTable
 {
     /// <summary>Formats the results with claims. Returns null if there are none.</summary>

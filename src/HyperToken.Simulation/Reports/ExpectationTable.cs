@@ -130,7 +130,7 @@ internal static class DifferenceReasons
         "shorter p99: the first of many copies counts, which takes the fastest path. The original design added up the hops of a single path.";
 
     public const string LessLatencyOfTree =
-        "shorter p99: the tree plan picks a nearby contact for each region. The original design only estimated the figure.";
+        "shorter p99: the tree plan picks a nearby contact for each subtree. The original design only estimated the figure.";
 
     /// <summary>Compares the expected latency with what a sum of link latencies can reach.</summary>
     public static string LinksOf(SimulationResult result, double expectedP99) => FormattableString.Invariant(

@@ -7,9 +7,9 @@ using static System.Net.WebUtility;
 
 namespace HyperToken.Simulation.Reports;
 
-/// <summary>Writes a batch as one web page that loads nothing and runs no script, so that it can be mailed and kept.</summary>
-/// <param name="Title">What a scenario says about itself; null without one.</param>
-/// <param name="Command">The command that makes the same runs.</param>
+/// <summary>Writes a batch as a self-contained web page without scripts, so that it can be emailed and archived.</summary>
+/// <param name="Title">The description of the scenario, or null without a scenario.</param>
+/// <param name="Command">The command that reproduces the runs.</param>
 /// <param name="Version">The version of the program.</param>
 public sealed record HtmlReport(string? Title, string Command, string Version)
 {
@@ -23,13 +23,13 @@ public sealed record HtmlReport(string? Title, string Command, string Version)
         pre, .wide { overflow-x: auto } pre { font-size: .8rem; color: #444 } dt { font-weight: 600 } img { width: 33rem; max-width: 100% }
         """;
 
-    /// <summary>Every question names these, or they change no result.</summary>
+    /// <summary>Settings that the list of options omits, because the heading names them or they do not affect the results.</summary>
     private static readonly string[] Unlisted = ["peers", "topology", "threads"];
 
     /// <summary>Returns the page.</summary>
     /// <param name="options">The options of the planned runs.</param>
     /// <param name="results">One result for each run that was begun.</param>
-    /// <param name="broken">The limits of a scenario that were broken.</param>
+    /// <param name="broken">The violated limits of the scenario.</param>
     public string Format(IReadOnlyList<SimulationOptions> options, IReadOnlyList<SimulationResult> results, IEnumerable<string> broken)
     {
         ArgumentNullException.ThrowIfNull(options);

@@ -2,7 +2,7 @@ using HyperToken.Simulation.Results;
 
 namespace HyperToken.Simulation.Reports;
 
-/// <summary>How well the traffic avoids the ways between regions, and the supernodes avoid slow lines.</summary>
+/// <summary>The table of cross-region traffic, and of the share of supernodes on slow lines.</summary>
 internal static class PlacementTable
 {
     /// <summary>Formats the results with regions or slow lines. Returns null if there are none.</summary>

@@ -46,7 +46,7 @@ public static class ResultsCsv
         string? Setting(string? value) => value is not null && NumberText.Read(value) is not null ? value.Replace('.', decimalMark) : AsText(value);
     }
 
-    /// <summary>A spreadsheet would run a text that begins like a formula.</summary>
+    /// <summary>Escapes text that a spreadsheet would evaluate as a formula.</summary>
     private static string? AsText(string? text) => text is ['=' or '+' or '-' or '@' or '\t' or '\r', ..] ? $"'{text}" : text;
 
     private static string? Quote(string? text, char separator) =>

@@ -246,8 +246,8 @@ internal sealed class RunColumns(IReadOnlyList<SimulationResult> results)
 
     public string[] Heading => [.. _hasCases ? (string[])["case"] : [], .. _swept];
 
-    /// <summary>Returns the columns with text: that of the topology, and the first of these if it has names.</summary>
-    /// <param name="first">The number of the first of these columns.</param>
+    /// <summary>Returns the indexes of the text columns: the topology, and the case name if there is one.</summary>
+    /// <param name="first">The index of the first column that this class adds.</param>
     public HashSet<int> Texts(int first) => _hasCases ? [1, first] : [1];
 
     public string[] Of(SimulationResult result) =>

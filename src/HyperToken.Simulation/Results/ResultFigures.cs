@@ -95,6 +95,8 @@ public static class ResultFigures
 /// <param name="Of">Returns the figure's value, or null if the result does not have it.</param>
 public sealed record ResultFigure(string Name, Func<SimulationResult, double?> Of)
 {
-    /// <summary>Whether CSV has the column only if a run has the figure, so that released commands keep their columns.</summary>
+    /// <summary>
+    /// Whether the CSV output has the column only if a run has the figure. This keeps the columns of earlier releases unchanged.
+    /// </summary>
     internal bool IsOptional { get; init; }
 }

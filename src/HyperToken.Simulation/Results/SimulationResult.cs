@@ -15,7 +15,7 @@ public sealed record SimulationResult
     public string? Case { get; init; }
 
     /// <summary>
-    /// The settings that are tried with several values, and what this run has for each, as on the command line. Null if there are none.
+    /// The settings that are swept over several values, each with its value in this run as on the command line. Null if there are none.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, string>? Swept { get; init; }
@@ -131,11 +131,11 @@ public sealed record SimulationResult
     /// <summary>The latency of large broadcasts among small ones. Null without <see cref="SimulationOptions.Large"/>.</summary>
     public Latencies? LargeLatencyMs { get; init; }
 
-    /// <summary>What became of the claims, or null if there were none.</summary>
+    /// <summary>The outcome of the claims, or null if there were none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ClaimFigures? Claims { get; init; }
 
-    /// <summary>The share of hostile peers in the routing tables of the others at the end. Null if there are none.</summary>
+    /// <summary>The share of hostile peers in the routing tables of honest peers at the end. Null without hostile peers.</summary>
     public double? HostileContactsRate { get; init; }
 
     /// <summary>The time that lookups took, in milliseconds of virtual time. Null without any.</summary>
@@ -192,31 +192,31 @@ public sealed record RoleFigures(int Supernodes, double? AttachedRate, double? M
 /// <summary>The cost and success of random lookups or, with the hybrid topology, of locating random leaves.</summary>
 /// <param name="Count">The number of lookups.</param>
 /// <param name="QueriesAvg">The average number of queries per lookup.</param>
-/// <param name="RoundsAvg">The average length of the longest chain of answers.</param>
+/// <param name="RoundsAvg">The average length of the longest chain of responses.</param>
 /// <param name="ClosestFoundRate">
 /// The share of lookups that found the closest live peer. For leaves: one of the supernodes that the leaf is attached to.
 /// </param>
 /// <param name="Recall">The share of the k closest live peers that were found. For leaves: of the supernodes they are attached to.</param>
 public sealed record LookupFigures(int Count, double QueriesAvg, double RoundsAvg, double ClosestFoundRate, double Recall);
 
-/// <summary>What became of the claims.</summary>
+/// <summary>The outcome of the claims.</summary>
 /// <param name="Made">The number of claims that at least one peer has kept.</param>
 /// <param name="Lost">The number of these that were not found later.</param>
 /// <param name="FoundRate">The share that was found.</param>
 /// <param name="KeepersAvg">The number of live peers that keep a claim, on average over the claims.</param>
 /// <param name="ContactsMax">The highest number of peers that were asked to make or find a claim, lookups included.</param>
 /// <param name="FindMs">The time that a search took.</param>
-/// <param name="ToldRate">The share of live peers that were told of a contradiction. Null without contradictions.</param>
+/// <param name="ToldRate">The share of live peers that were notified of a contradiction. Null without contradictions.</param>
 /// <param name="ToldMs">
-/// The time from the second claim, or from the end of the partition, until a peer was told. Null without contradictions.
+/// The time from the second claim, or from the end of the partition, until a peer was notified. Null without contradictions.
 /// </param>
 public sealed record ClaimFigures(
     int Made, int Lost, double FoundRate, double KeepersAvg, int ContactsMax, Latencies? FindMs, double? ToldRate, Latencies? ToldMs);
 
 /// <summary>The bytes that went from one region to another, per peer and broadcast.</summary>
-/// <param name="PayloadBytes">Those of payload frames.</param>
-/// <param name="ControlBytes">Those of acknowledgements, offers and requests.</param>
-/// <param name="DigestBytes">Those of repair digests.</param>
+/// <param name="PayloadBytes">The bytes of payload frames.</param>
+/// <param name="ControlBytes">The bytes of acknowledgements, offers and requests.</param>
+/// <param name="DigestBytes">The bytes of repair digests.</param>
 public sealed record CrossRegionFigures(double PayloadBytes, double ControlBytes, double DigestBytes);
 
 /// <summary>A point of a latency distribution.</summary>

@@ -24,7 +24,7 @@ internal sealed class BroadcastTimes(SimulationOptions options)
         }
     }
 
-    /// <summary>The latest end.</summary>
+    /// <summary>The time at which the phase ends at the latest.</summary>
     public TimeSpan End => options.Duration ?? Last + AfterLastBroadcast;
 
     public TimeSpan Of(int broadcast) => TimeSpan.FromMicroseconds((long)(broadcast * 1_000_000.0 / options.Rate));

@@ -7,11 +7,11 @@ using HyperToken.Simulation.Options;
 namespace HyperToken.Simulation.Runs;
 
 /// <summary>The times at which each peer leaves and returns, drawn at random or read from a trace. At the start, all peers are up.</summary>
-/// <param name="absences">Returns a peer's absences in order, in microseconds from the start. There may be no end to them.</param>
+/// <param name="absences">Returns a peer's absences in order, in microseconds from the start. The sequence may be infinite.</param>
 /// <param name="seed">The random seed.</param>
 internal sealed class ChurnSchedule(Func<int, IEnumerable<(long Leaves, long Returns)>> absences, ulong seed)
 {
-    /// <summary>The number of peers that a returning peer knows. Some of them may be down.</summary>
+    /// <summary>The number of bootstrap peers that a returning peer knows. Some of them may be down.</summary>
     public const int Seeds = 4;
 
     private const long ShortestMicros = 1_000;
@@ -23,7 +23,7 @@ internal sealed class ChurnSchedule(Func<int, IEnumerable<(long Leaves, long Ret
     {
     }
 
-    /// <summary>Returns null if no peers come and go.</summary>
+    /// <summary>Returns null if the simulation has no churn.</summary>
     public static ChurnSchedule? Of(SimulationOptions options) => options switch
     {
         { Churn: { } churn } => new(churn, options.Seed),

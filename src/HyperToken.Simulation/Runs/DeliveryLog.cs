@@ -84,7 +84,7 @@ internal interface IPayloadWatch
     void Joins(int peer, IReadOnlyList<Contact> seeds);
 }
 
-/// <summary>Schedules the commands that the simulation gives to peers. Use it only while the workers rest.</summary>
+/// <summary>Schedules the commands that the simulation gives to peers. Use it only while the workers are paused.</summary>
 internal sealed class OrderBook
 {
     private readonly Worker _worker;

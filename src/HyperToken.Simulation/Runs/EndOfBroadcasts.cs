@@ -28,7 +28,7 @@ internal sealed class EndOfBroadcasts
         _arrivals = new Arrivals(world, end);
     }
 
-    /// <summary>Whether the simulation is over. This is called after every window, so it is cheap while frames are under way.</summary>
+    /// <summary>Whether the simulation is over. This is called after every window, so it is cheap while frames are in flight.</summary>
     public bool IsReached()
     {
         var now = _world.Loop.Now;
@@ -37,8 +37,8 @@ internal sealed class EndOfBroadcasts
 }
 
 /// <summary>
-/// Detects when every broadcast has reached every peer that it should. After the last broadcast, missing deliveries only become
-/// fewer. So the search continues where it last found one, and checks each pair of peer and broadcast only once.
+/// Detects when all expected deliveries are complete. After the last broadcast, the set of missing deliveries only shrinks. So the search
+/// resumes at the last missing delivery, and checks each pair of peer and broadcast only once.
 /// </summary>
 internal sealed class Arrivals
 {
@@ -56,7 +56,7 @@ internal sealed class Arrivals
         _end = end;
     }
 
-    /// <summary>Whether no expected delivery is missing. Call this only after the last broadcast and while the workers rest.</summary>
+    /// <summary>Whether no expected delivery is missing. Call this only after the last broadcast and while the workers are paused.</summary>
     public bool AreComplete()
     {
         for (; _peer < _world.Peers.Length; _peer++, _number = 0)
@@ -85,14 +85,14 @@ internal sealed class Arrivals
 }
 
 /// <summary>
-/// Detects whether any peer still waits for an acknowledgement, even if no frame is under way. It first checks the peer that
+/// Detects whether any peer still waits for an acknowledgement, even if no frame is in flight. It first checks the peer that
 /// was waiting the last time, so most calls are cheap.
 /// </summary>
 internal sealed class OpenSubtrees(SimulationWorld world)
 {
     private int _waiting;
 
-    /// <summary>Whether no live peer is waiting. Call this only while the workers rest.</summary>
+    /// <summary>Whether no live peer is waiting. Call this only while the workers are paused.</summary>
     public bool AreNone()
     {
         var peers = world.Peers;

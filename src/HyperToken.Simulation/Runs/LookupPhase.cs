@@ -147,7 +147,7 @@ internal sealed class ClosestPeers
 
     public ClosestPeers(IEnumerable<PeerId> alive) => _sorted = [.. alive.Order()];
 
-    /// <summary>Returns the live peers closest to an id, closest first, without one of them.</summary>
+    /// <summary>Returns the live peers closest to an id, closest first, except <paramref name="butNot"/>.</summary>
     public PeerId[] Of(PeerId target, int count, PeerId butNot)
     {
         // All ids in a branch of the binary tree are closer to each other than to any id outside. Descend towards the target as

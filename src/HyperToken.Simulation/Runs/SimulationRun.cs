@@ -64,7 +64,7 @@ internal sealed class SimulationRun
         return Measure();
     }
 
-    /// <summary>Returns a run that goes on from a copy of this one's network, which has just been built.</summary>
+    /// <summary>Returns a run that continues from a copy of this run's network. Call this directly after the build.</summary>
     public SimulationRun CopyFor(SimulationOptions options, IProgress<SimulationProgress>? progress, CancellationToken stop) =>
         new(() => _copier.Value(options), progress, stop) { _timeBefore = _buildTime };
 
@@ -161,7 +161,7 @@ internal sealed class SimulationRun
         _claims.Run(OrderChurn);
     }
 
-    /// <summary>Lets random live peers look for all claims once more.</summary>
+    /// <summary>Searches for all claims again from random live peers.</summary>
     public void FindClaims() => _claims?.Find();
 
     /// <summary>Schedules the churn of all live peers.</summary>

@@ -89,7 +89,7 @@ internal sealed class SimulationWorld
 
     public LookupPhase? Lookups { get; set; }
 
-    /// <summary>What happens to the claims, or null if there are none.</summary>
+    /// <summary>The log of the claims, or null if there are none.</summary>
     public ClaimLog? Claims { get; set; }
 
     /// <summary>The hostile peers next to the keys of the claims, or null if there are none.</summary>
@@ -105,7 +105,7 @@ internal sealed class SimulationWorld
 
     public long Events => Workers.Sum(worker => worker.Events);
 
-    /// <summary>The number of broadcast frames, payload and control, that are under way.</summary>
+    /// <summary>The number of broadcast frames, payload and control, that are in flight.</summary>
     public long UnderWay => Workers.Sum(worker => worker.UnderWay);
 
     /// <summary>Returns a function that copies this network, which has just joined, for a run with the same <see cref="JoinedNetwork.KeyOf"/>.</summary>
@@ -125,10 +125,13 @@ internal sealed class SimulationWorld
     /// <summary>Returns the payload of the broadcast with this number. Payloads differ, so that the fault search notices mixed-up bytes.</summary>
     public ReadOnlyMemory<byte> PayloadOf(int number) => _payload.AsMemory(number, IsLarge(number) ? Options.Large!.Size : Options.Size);
 
-    /// <summary>Announces that a peer crashes for good. Call this ahead of time, or while the workers rest: they may ask for other workers' peers.</summary>
+    /// <summary>
+    /// Records when a peer crashes permanently. Call this ahead of time or while the workers are paused, because a worker may read the
+    /// entries of other workers' peers.
+    /// </summary>
     public void EndsAt(int peer, Instant time) => _goneSince[peer] = time;
 
-    /// <summary>Whether a peer has crashed for good.</summary>
+    /// <summary>Whether a peer has crashed permanently.</summary>
     public bool IsGone(int peer, Instant now) => _goneSince[peer] <= now;
 
     /// <summary>Returns the broadcast traffic of all peers.</summary>
@@ -144,7 +147,7 @@ internal sealed class SimulationWorld
     /// <summary>Returns the signal that a link to this peer is open. All peers share it.</summary>
     public LinkOpened OpenedTo(int peer) => _opened[peer] ??= new LinkOpened(Contacts[peer]);
 
-    /// <summary>Never empty, because a copy could not tell an empty array from all others.</summary>
+    /// <summary>The array is never empty, because <see cref="GraphCopy"/> shares empty arrays and could not replace this one.</summary>
     private static byte[] PayloadBytesOf(SimulationOptions options)
     {
         var bytes = new byte[options.LongestSize + options.Broadcasts + 1];
@@ -181,7 +184,7 @@ internal static class PeerSettingsOfRun
                 MaxWholeBytes = options.MaxWholeBytes,
                 MaxPayloadBytes = Math.Max(settings.Broadcast.MaxPayloadBytes, options.LongestSize),
                 Repair = settings.Broadcast.Repair with { KeepsScores = !options.Undefended },
-                // A simulated machine is only busy if its processing is limited. Otherwise time-outs need not allow for slow answers.
+                // A simulated machine is only busy if its processing is limited. Otherwise time-outs need not allow for slow responses.
                 Tree = settings.Broadcast.Tree with
                 {
                     MinTimeout = options.Processing is null ? TimeSpan.FromMilliseconds(20) : settings.Broadcast.Tree.MinTimeout,

@@ -32,7 +32,7 @@ public sealed class Expectations
 /// <summary>A limit for a figure.</summary>
 /// <param name="Figure">The figure.</param>
 /// <param name="Kind">Whether it is an upper or a lower limit.</param>
-/// <param name="Bound">The limit itself, which is allowed.</param>
+/// <param name="Bound">The value of the limit, inclusive.</param>
 public sealed record Limit(ResultFigure Figure, LimitKind Kind, double Bound)
 {
     // Compensates for rounding errors: a share of exactly 1 may be computed as slightly less.

@@ -26,7 +26,7 @@ public sealed class Scenario
     /// <summary>A description of the scenario, or null.</summary>
     public string? Description { get; }
 
-    /// <summary>Names the first line that was saved in a wrong encoding and has lost characters; null if there is none.</summary>
+    /// <summary>A warning about the first line that lost characters because of a wrong encoding, or null.</summary>
     public string? Warning { get; internal set; }
 
     /// <summary>Loads a built-in scenario or a file.</summary>

@@ -58,7 +58,9 @@ internal sealed partial class ScenarioReader(string source)
         return rest.Length == 0 ? "something is missing there" : $"'{string.Concat(rest.Where(character => !char.IsControl(character)).Take(Shown))}'";
     }
 
-    /// <summary>The encoding of a comment does not matter. Its line ends stay, so that lines keep their numbers.</summary>
+    /// <summary>
+    /// Strips comments, because their encoding does not matter. Keeps their line breaks, so that line numbers stay the same.
+    /// </summary>
     private static string WithoutComments(string json) =>
         TextOrComment().Replace(json, part => part.Value[0] == '"' ? part.Value : new string('\n', part.ValueSpan.Count('\n')));
 
@@ -200,7 +202,7 @@ internal sealed partial class ScenarioReader(string source)
             ? number.ToString("0", CultureInfo.InvariantCulture)
             : value.GetRawText();
 
-    /// <summary>Returns the fields of an object. It refuses duplicates, because one of the two values would be ignored silently.</summary>
+    /// <summary>Returns the fields of an object. It rejects duplicates, because one of the two values would be ignored silently.</summary>
     private IEnumerable<JsonProperty> FieldsOf(JsonElement element, string? place)
     {
         var names = new HashSet<string>();

@@ -5,7 +5,7 @@ namespace HyperToken.Simulation.Scenarios;
 /// <summary>Finds the settings that are tried with several values, so that reports can tell the runs apart.</summary>
 public static class Sweep
 {
-    /// <summary>Every result names these, whether they differ or not.</summary>
+    /// <summary>Settings that every result reports, whether or not they differ between runs.</summary>
     private static readonly HashSet<string> AlwaysNamed = ["topology", "plan", "build", "peers", "seed"];
 
     /// <summary>Returns the names of all settings in which runs of the same case differ.</summary>
@@ -16,7 +16,7 @@ public static class Sweep
             .Select(setting => setting.Name),
     ];
 
-    /// <summary>Returns the values that a run has for some settings, or null if there are none of these.</summary>
+    /// <summary>Returns a run's values for the given settings, or null if no settings are given.</summary>
     /// <param name="run">The run.</param>
     /// <param name="settings">The names of the settings.</param>
     public static IReadOnlyDictionary<string, string>? ValuesOf(PlannedRun run, IReadOnlyList<string> settings)

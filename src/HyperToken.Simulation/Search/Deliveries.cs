@@ -8,7 +8,7 @@ using HyperToken.Simulation.Runs;
 namespace HyperToken.Simulation.Search;
 
 /// <summary>
-/// Checks broadcasts once none of their frames is under way and before repair has had time to work. A peer may miss a broadcast
+/// Checks broadcasts once none of their frames is in flight and before repair has had time to work. A peer may miss a broadcast
 /// only if no copy was sent to it or all copies were lost. Without faults, no delivery is missing in a full mesh or a tree, and
 /// at most one in a thousand in an epidemic.
 /// </summary>
@@ -57,8 +57,8 @@ internal static class Deliveries
             }
         }
 
-        // Another check ensures that every payload that reaches a live peer is delivered. What remains to be checked here is that
-        // every copy either arrived or was lost.
+        // Another check ensures that every payload that reaches a live peer is delivered. This one ensures that every copy either arrived
+        // or was lost.
         findings.Require(unaccounted == 0, "every copy sent arrives or is lost", $"{unaccounted} pairs of peer and broadcast");
         if (!IsQuiet(world.Options))
             return;

@@ -9,7 +9,7 @@ using HyperToken.Simulation.Runs;
 namespace HyperToken.Simulation.Search;
 
 /// <summary>
-/// Runs one scenario until the network is at rest, then checks the invariants. After the faults end, the network gets half a
+/// Runs one scenario until the network is idle, then checks the invariants. After the faults end, the network gets half a
 /// minute and two maintenance rounds to fetch missed messages. Random lookups and searches for the claims follow.
 /// </summary>
 internal sealed class Examination
@@ -186,8 +186,8 @@ internal static class Tables
     }
 
     /// <summary>
-    /// Returns the live peers without those that could not join: they have nobody to ask, and no lookup can find them. If nobody
-    /// could join, all count.
+    /// Returns the live peers, except those that could not join: they have no contacts, and no lookup can find them. If no peer could join,
+    /// returns all live peers.
     /// </summary>
     public static IEnumerable<SimulatedPeer> Members(SimulationWorld world, PayloadLedger ledger)
     {

@@ -10,7 +10,7 @@ internal static class KeptClaims
         if (world.Claims is not { } log)
             return;
 
-        // Sessions of a few seconds can end for all keepers before any has passed its claims on.
+        // With sessions of a few seconds, all keepers can leave before any of them has replicated its claims.
         var lost = log.LostKeys.Count(key => world.Options.Churn is null || world.Alive.Any(peer => peer.Local!.Peer.KeptClaims.Any(claim => claim.Key == key)));
         findings.Require(lost == 0, "every claim is found in the end", $"{lost} of {world.Options.Claims} were not");
 

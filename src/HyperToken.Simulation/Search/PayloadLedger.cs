@@ -45,7 +45,7 @@ internal sealed class PayloadLedger : IPayloadWatch
     /// <summary>The number of different chunks that were sent.</summary>
     public int Chunks => _contents.Values.Count(content => content.Chunk is not null);
 
-    /// <summary>The number of broadcasts in which keepers told of a contradiction.</summary>
+    /// <summary>The number of broadcasts in which keepers announced a contradiction.</summary>
     public int Contradictions => _contents.Values.Count(content => content.Numbers.Length == 0);
 
     /// <summary>Returns the number of copies sent to a peer.</summary>
@@ -112,7 +112,9 @@ internal sealed class PayloadLedger : IPayloadWatch
 
     private int Cell(int peer, int number) => (peer * _broadcasts) + number;
 
-    /// <param name="Numbers">The simulation's broadcasts in an envelope. There are none if it tells of a contradiction.</param>
+    /// <param name="Numbers">
+    /// The numbers of the simulation's broadcasts in an envelope. Empty if the envelope announces a contradiction.
+    /// </param>
     /// <param name="Chunk">The part of a large message that the envelope carries, or null.</param>
     private sealed record Content(int[] Numbers, Chunk? Chunk);
 }

@@ -3,10 +3,12 @@ using HyperToken.Simulation.Services;
 
 namespace HyperToken.Simulation.Search;
 
-/// <summary>Draws the faults of a <see cref="RandomService"/>, and plays its supervisor, which restarts every node that ends.</summary>
+/// <summary>
+/// Injects random faults into a <see cref="RandomService"/>, and acts as the supervisor that restarts every node that exits.
+/// </summary>
 internal sealed class RandomFaults
 {
-    /// <summary>Longer than an orderly stop takes. Then the supervisor kills the process.</summary>
+    /// <summary>The supervisor kills a stopping process after this time, which is longer than a graceful shutdown takes.</summary>
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(10);
 
     private readonly Service _service;
@@ -16,8 +18,8 @@ internal sealed class RandomFaults
     private readonly bool _changesAddresses;
 
     /// <param name="service">The service, with its nodes.</param>
-    /// <param name="dice">The choices.</param>
-    /// <param name="publish">Has a node publish so many bytes.</param>
+    /// <param name="dice">The source of random choices.</param>
+    /// <param name="publish">Publishes a message of the given size from a node.</param>
     public RandomFaults(Service service, Dice dice, Action<ServiceNode, int> publish)
     {
         (_service, _dice, _publish, _changesAddresses) = (service, dice, publish, dice.Chance(25));
@@ -29,7 +31,7 @@ internal sealed class RandomFaults
     /// <summary>The time at which all faults so far are over.</summary>
     public Instant EndAt { get; private set; }
 
-    /// <summary>Begins a fault. It may well overlap earlier ones.</summary>
+    /// <summary>Starts a random fault, which may overlap earlier ones.</summary>
     public void Begin()
     {
         var node = _dice.OneOf([.. _service.Nodes]);
@@ -74,7 +76,7 @@ internal sealed class RandomFaults
             _service.After((index * turn) + (StopLimit / 2), () => Stop(node, TimeSpan.Zero));
     }
 
-    /// <summary>Kills a node while its last messages are on their way to the disk and to the others.</summary>
+    /// <summary>Kills a node while its last messages are still in flight to the disk and to other nodes.</summary>
     private void Kill(ServiceNode node, TimeSpan length)
     {
         for (var burst = _dice.OneOf(0, 0, 3); burst > 0; burst--)
@@ -112,14 +114,14 @@ internal sealed class RandomFaults
         EndAt += TimeSpan.FromSeconds(10);
     }
 
-    /// <summary>A downed node shuts down in order, as soon as it runs.</summary>
+    /// <summary>A downed node shuts down gracefully, after its pause if it is paused.</summary>
     private void OnDowned(NodeLife life)
     {
         life.History.Troubles.Add((_service.Now, Instant.Never));
         life.Do(() => Stop(life.Node, _dice.UpTo(15)));
     }
 
-    /// <summary>Replaces the node's present life, unless another fault does so first.</summary>
+    /// <summary>Restarts the node after a delay, unless another fault restarts it first.</summary>
     private void RestartAfter(ServiceNode node, TimeSpan delay)
     {
         var life = node.Life;

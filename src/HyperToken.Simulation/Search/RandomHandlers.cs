@@ -6,8 +6,8 @@ using HyperToken.Simulation.Services;
 namespace HyperToken.Simulation.Search;
 
 /// <summary>
-/// Draws the handlers of a <see cref="RandomService"/>: some throw, hang, park or cannot read. It also plays the operator, who retries
-/// parked messages, rewinds, and in the end deploys handlers that work.
+/// Generates random handlers for a <see cref="RandomService"/>: some throw, hang, park messages or cannot read them. Also acts as the
+/// operator, who retries parked messages, rewinds subscriptions, and finally deploys working handlers.
 /// </summary>
 internal sealed class RandomHandlers(Service service, Dice dice)
 {
@@ -22,7 +22,7 @@ internal sealed class RandomHandlers(Service service, Dice dice)
     /// <summary>Whether the handlers have stopped failing.</summary>
     public bool AreMended { get; set; }
 
-    /// <summary>Draws the code of one subscription. All members of a group run the same.</summary>
+    /// <summary>Generates the handler of one subscription. All members of a group run the same handler.</summary>
     public SimulatedHandler Draw()
     {
         var (keys, concurrency) = (dice.OneOf(0, 0, 1, 5), dice.OneOf(1, 1, 4));
@@ -45,7 +45,10 @@ internal sealed class RandomHandlers(Service service, Dice dice)
         };
     }
 
-    /// <summary>Steers each subscription now and then, also through another node than the one that runs it.</summary>
+    /// <summary>
+    /// Retries parked messages or rewinds each subscription at random intervals, sometimes through a node that does not run the
+    /// subscription.
+    /// </summary>
     public void KeepSteering() => service.After(dice.UpTo(40), () =>
     {
         foreach (var (node, key) in service.Nodes.SelectMany(node => node.Subscribers.Select(each => (node, each.Key))))
@@ -64,7 +67,7 @@ internal sealed class RandomHandlers(Service service, Dice dice)
 
     private bool IsOld(NodeLife life) => _isOld.TryGetValue(life, out var isOld) ? isOld : _isOld[life] = dice.Chance(50);
 
-    /// <summary>Some messages fail wherever they go, and others fail once.</summary>
+    /// <summary>A poison message causes the same failure on every attempt. Other messages fail at random.</summary>
     private Reaction React(Publication message, int attempt)
     {
         if (AreMended)

@@ -6,8 +6,8 @@ using HyperToken.Simulation.Options;
 namespace HyperToken.Simulation.Search;
 
 /// <summary>
-/// Adds bursts, large messages and claims to some scenarios. It has random numbers of its own, so a change here leaves every seed
-/// its network and its faults.
+/// Adds bursts, large messages and claims to some scenarios. It has its own random source, so a change here does not alter the network or
+/// the faults of any random seed.
 /// </summary>
 internal sealed class RandomLoad(ulong seed)
 {
@@ -18,7 +18,7 @@ internal sealed class RandomLoad(ulong seed)
 
     public SimulationOptions AddTo(SimulationOptions scenario)
     {
-        // Messages gather while earlier ones await their acknowledgements, and the other plans have none.
+        // Packs form only while earlier messages await their acknowledgements, which the other plans do not use.
         if (Chance(65) && scenario.EffectivePlan == BroadcastPlan.Tree)
             scenario = WithBurst(scenario);
         if (Chance(20) && scenario.Broadcasts > 1)
@@ -41,7 +41,7 @@ internal sealed class RandomLoad(ulong seed)
         var broadcasts = Between(20, 200);
         var burst = scenario with { Publishers = Between(1, 3), Broadcasts = broadcasts, Rate = broadcasts * 1_000 / Between(2, 30) };
 
-        // A burst is over within milliseconds, so most faults have to begin earlier to meet it.
+        // A burst is over within milliseconds, so most faults have to begin earlier to overlap it.
         return Chance(30) ? burst : burst with
         {
             CrashWindow = new TimeWindow(Earlier(burst.CrashWindow.From), Earlier(burst.CrashWindow.To)),
@@ -54,7 +54,7 @@ internal sealed class RandomLoad(ulong seed)
     /// <summary>One or two messages are too long for a pack, and most of these are cut into chunks.</summary>
     private SimulationOptions WithLarge(SimulationOptions scenario)
     {
-        // Parity begins at 50 chunks. So many are cheap only along the trees of a small network.
+        // Parity chunks are added from 50 chunks on. Messages of that size are cheap to simulate only in the trees of a small network.
         var hasParity = scenario is { EffectivePlan: BroadcastPlan.Tree, Peers: <= 120 } && Chance(60);
         var size = hasParity ? Between(820_000, 900_000) : Between(10_000, 100_000);
         return scenario with { Large = new LargeBroadcastOptions(size, Between(Math.Max(2, (scenario.Broadcasts / 3) + 1), scenario.Broadcasts)) };

@@ -6,10 +6,10 @@ using HyperToken.Simulation.Services;
 
 namespace HyperToken.Simulation.Search;
 
-/// <summary>Draws a small service with all kinds of subscriptions from a random seed, and runs it through overlapping faults.</summary>
+/// <summary>Generates a small service with all kinds of subscriptions from a random seed, and runs it through overlapping faults.</summary>
 internal sealed class RandomService
 {
-    /// <summary>Longer than any time-out after which a subscription goes on or reports a gap.</summary>
+    /// <summary>Longer than any time-out after which a subscription continues or reports a gap.</summary>
     private static readonly TimeSpan StallLimit = TimeSpan.FromMinutes(4);
     private static readonly TimeSpan Step = TimeSpan.FromSeconds(10);
 

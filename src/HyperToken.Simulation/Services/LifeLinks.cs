@@ -29,7 +29,7 @@ internal sealed class LifeLinks(Service service, NodeLife life)
         return true;
     }
 
-    /// <summary>Opens a link, and tells the peer if that fails.</summary>
+    /// <summary>Opens a link, and notifies the local peer if that fails.</summary>
     public bool TryDial(Contact to, Frame? frame)
     {
         if (TryLink(service.Lives[to.Id]))
@@ -54,7 +54,7 @@ internal sealed class LifeLinks(Service service, NodeLife life)
             life.DoAfter(service.LinkTimeout, () => CloseIfBroken(other));
     }
 
-    /// <summary>The life has ended.</summary>
+    /// <summary>Closes all links after the process has ended.</summary>
     public void CloseAll(bool isOrderly)
     {
         foreach (var other in _open)

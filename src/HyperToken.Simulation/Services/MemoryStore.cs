@@ -4,7 +4,9 @@ using HyperToken.Overlay.Log;
 
 namespace HyperToken.Simulation.Services;
 
-/// <summary>Stands in for a log file. It has no limits, so it removes only the streams that the log forgets.</summary>
+/// <summary>
+/// An in-memory replacement for a log file. It has no retention limits, so it removes only the streams that the log drops.
+/// </summary>
 internal sealed class MemoryStore : ILogStore
 {
     private readonly Dictionary<StreamId, (StreamHead Head, EntryIndex Entries)> _streams = [];
@@ -20,7 +22,7 @@ internal sealed class MemoryStore : ILogStore
 
     public long Bytes => _streams.Values.SelectMany(stream => stream.Entries.From(0)).Sum(entry => (long)entry.Bytes.Length);
 
-    /// <summary>Notes that another process uses the file.</summary>
+    /// <summary>Records that a new process has opened the file.</summary>
     public void Open() => _hadCursors = _cursors.Keys.Any(key => !key.Name.StartsWith('\n'));
 
     /// <summary>Returns a backup of the file.</summary>

@@ -65,7 +65,7 @@ internal sealed class NodeLife : IPeerOutput
 
     public bool IsPaused => _paused is not null;
 
-    /// <summary>Whether its only trouble at the moment is that it is not in its cluster yet.</summary>
+    /// <summary>Whether the process's only current outage is that it has not joined its cluster yet.</summary>
     public bool IsOnlyJoining => _members is null && History.Troubles.Count(trouble => trouble.To >= _service.Now) == 1;
 
     public void Start()
@@ -84,7 +84,7 @@ internal sealed class NodeLife : IPeerOutput
         KeepJoined();
     }
 
-    /// <summary>Begins an orderly stop.</summary>
+    /// <summary>Starts a graceful shutdown.</summary>
     public void Stop()
     {
         if (History.StoppingAt != Instant.Never || HasEnded)

@@ -7,8 +7,8 @@ using HyperToken.Simulation.Checking;
 namespace HyperToken.Simulation.Services;
 
 /// <summary>
-/// A few whole nodes with peers, logs and topics, in virtual time and in the caller's thread. It is apart from the large simulated
-/// networks, so that their peers pay nothing for logs and topics. The tests of both run on it too.
+/// Simulates a few complete nodes with peers, logs and topics, in virtual time on the caller's thread. It is separate from the large
+/// simulated networks, so that their peers pay nothing for logs and topics. The tests of logs and topics use it too.
 /// </summary>
 internal sealed class Service
 {
@@ -42,7 +42,7 @@ internal sealed class Service
     /// <summary>The time until a peer notices that the other side of a link is dead or cut off.</summary>
     public TimeSpan LinkTimeout { get; set; } = TimeSpan.FromSeconds(40);
 
-    /// <summary>Whether peers have keys. These come from the operating system, so such a run cannot be repeated exactly.</summary>
+    /// <summary>Whether peers have keys. The operating system generates the keys, so such a run cannot be repeated exactly.</summary>
     public bool Signs { get; set; }
 
     public SimulatedCluster Cluster { get; }
@@ -54,10 +54,10 @@ internal sealed class Service
 
     public List<ServiceNode> Nodes { get; } = [];
 
-    /// <summary>Every life of every node, ended or not.</summary>
+    /// <summary>All processes of all nodes, including those that have ended.</summary>
     public Dictionary<PeerId, NodeLife> Lives { get; } = [];
 
-    /// <summary>Hears what the nodes tell their operators and their subscribers, for people who follow a finding.</summary>
+    /// <summary>Receives the nodes' warnings, deliveries and lifecycle events, for debugging a finding.</summary>
     public Action<string>? Trace { get; set; }
 
     public ServiceNode Add(bool isMember, bool hasFile)

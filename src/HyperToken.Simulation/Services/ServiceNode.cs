@@ -12,7 +12,7 @@ internal sealed class ServiceNode(Service service, string label, bool isMember, 
     private readonly string _label = label;
     private int _lives;
 
-    /// <summary>The address of its next life.</summary>
+    /// <summary>The address of the node's next process.</summary>
     public string Address { get; set; } = label;
 
     /// <summary>The name to which its cursors belong.</summary>
@@ -22,21 +22,21 @@ internal sealed class ServiceNode(Service service, string label, bool isMember, 
 
     public MemoryStore? Store { get; private set; } = hasFile ? new MemoryStore() : null;
 
-    /// <summary>False for a node of a version without logs.</summary>
+    /// <summary>False for a node that runs a release without the log protocol.</summary>
     public bool KnowsLog { get; set; } = true;
 
-    /// <summary>If set, the node is hostile: this changes each message of its log before it is sent.</summary>
+    /// <summary>If set, the node is hostile: this action tampers with each log message before it is sent.</summary>
     public Action<LogMessage>? Lie { get; set; }
 
-    /// <summary>The time that each of its frames takes.</summary>
+    /// <summary>The latency of each frame that the node sends.</summary>
     public TimeSpan Latency { get; } = TimeSpan.FromMicroseconds(200 + service.Random.Next(10_000));
 
     /// <summary>
-    /// How far its calendar is ahead of virtual time. The calendars of two nodes differ by up to an hour, unless this is set.
+    /// How far the node's wall clock is ahead of virtual time. By default, the clocks of two nodes differ by up to an hour.
     /// </summary>
     public TimeSpan ClockOffset { get; set; } = TimeSpan.FromDays(20_000) + TimeSpan.FromSeconds(service.Random.Next(3600));
 
-    /// <summary>Its latest life.</summary>
+    /// <summary>The node's latest process.</summary>
     public NodeLife Life { get; private set; } = null!;
 
     public IReadOnlyList<SimulatedSubscriber> Subscribers => _subscribers;
@@ -47,7 +47,7 @@ internal sealed class ServiceNode(Service service, string label, bool isMember, 
 
     private bool IsCut => service.Now < _cut.Until;
 
-    /// <summary>Begins a life with a new key.</summary>
+    /// <summary>Starts a process with a new key.</summary>
     public void Start()
     {
         var history = new ProcessHistory($"{_label}/{++_lives}", _label, service.Now, File);
@@ -61,7 +61,7 @@ internal sealed class ServiceNode(Service service, string label, bool isMember, 
         _subscribers.ForEach(subscriber => subscriber.Start(Life));
     }
 
-    /// <summary>Subscribes now and in every later life.</summary>
+    /// <summary>Subscribes now and after every restart.</summary>
     /// <param name="kind">The kind of subscription.</param>
     /// <param name="topic">The topic, or empty for the peer's broadcasts.</param>
     /// <param name="ago">How far in the past a named subscription begins.</param>
@@ -79,14 +79,14 @@ internal sealed class ServiceNode(Service service, string label, bool isMember, 
 
     public void Pause(TimeSpan length) => Life.Pause(length);
 
-    /// <summary>Stops the frames between this node and those on other sides.</summary>
+    /// <summary>Drops the frames between this node and the nodes on other sides of the partition.</summary>
     public void Cut(TimeSpan length, int side = 1, CutDirection direction = CutDirection.Both)
     {
         _cut = (service.Now + length, side, direction);
         Life.History.Troubles.Add((service.Now, _cut.Until));
     }
 
-    /// <summary>Gives the next life another file: an empty one, or an older copy.</summary>
+    /// <summary>Replaces the log file for the next process with an empty file or an older copy.</summary>
     public void ReplaceFile(MemoryStore store)
     {
         File!.LostAt = service.Now;

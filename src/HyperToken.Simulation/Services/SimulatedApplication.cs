@@ -25,7 +25,7 @@ internal sealed class SimulatedApplication(Service service, NodeLife life) : ITo
 
     public HashSet<string> Warnings { get; } = [];
 
-    /// <summary>The named subscribers and the member of the group. They hear whether their subscription begins anew here.</summary>
+    /// <summary>The named subscribers and the group member. They are notified whether their subscription has found a cursor.</summary>
     public Dictionary<SubscriptionKey, SubscriberLife> Subscribers { get; } = [];
 
     public Instant NextDeadline => _departure.NextDeadline;
@@ -34,7 +34,7 @@ internal sealed class SimulatedApplication(Service service, NodeLife life) : ITo
 
     /// <summary>Broadcasts a message of the peer.</summary>
     /// <param name="bytes">The length of the payload.</param>
-    /// <param name="copies">The number of files to wait for, if more than its own.</param>
+    /// <param name="copies">The number of log files that must store the message, if more than the node's own.</param>
     public void Broadcast(int bytes, int copies = 0) => Call(topic: "", bytes, message => Send(message, "event", new byte[bytes], copies));
 
     /// <summary>Publishes an object to the topic.</summary>
@@ -72,7 +72,7 @@ internal sealed class SimulatedApplication(Service service, NodeLife life) : ITo
             LeaveTopics();
     }
 
-    /// <summary>Goes on with whatever has waited. Call it after each input.</summary>
+    /// <summary>Resumes pending publications and a pending shutdown. Call this after each input.</summary>
     public void Continue()
     {
         while (Parts.Topics is { KnowsListeners: true, HasRoom: true, HasLeft: false } topics && _selective.TryDequeue(out var message))
@@ -133,7 +133,7 @@ internal sealed class SimulatedApplication(Service service, NodeLife life) : ITo
         }
     }
 
-    /// <summary>Returns the caller of a request, which goes on when that is answered.</summary>
+    /// <summary>Returns a caller for a request that runs the action when the response arrives.</summary>
     public static HostRef Then(Action action) => new(action);
 
     public Publication? Read(TopicMessage message) =>
@@ -219,9 +219,9 @@ internal sealed class Publication(ProcessHistory publisher, ulong number, string
 {
     public int Bytes => bytes;
 
-    /// <summary>Its place in <see cref="ServiceHistory.Messages"/>, which its content names.</summary>
+    /// <summary>The message's index in <see cref="ServiceHistory.Messages"/>. The payload carries this index.</summary>
     public int Index => index;
 
-    /// <summary>Why its publisher's wait for disks has failed, or null.</summary>
+    /// <summary>The reason why the publisher's wait for persistence failed, or null.</summary>
     public Exception? Failure { get; set; }
 }

@@ -14,7 +14,9 @@ internal sealed class SimulatedCluster(Service service)
     private readonly Dictionary<NodeLife, Instant> _unreachableSince = [];
     private bool _gossips;
 
-    /// <summary>Hears of each running life that the cluster has downed. If it is not set, the cluster removes only dead members.</summary>
+    /// <summary>
+    /// Called for each running process that the cluster has downed. If it is not set, the cluster removes only dead members.
+    /// </summary>
     public Action<NodeLife>? Downed { get; set; }
 
     public void Join(NodeLife life)

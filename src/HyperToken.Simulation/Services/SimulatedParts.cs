@@ -10,8 +10,8 @@ using HyperToken.Overlay.Wiring;
 namespace HyperToken.Simulation.Services;
 
 /// <summary>
-/// Runs a log and topics beside a peer, and passes signals among them as <see cref="NodeWiring"/> says. Each starts when it is first
-/// needed, as in a live node.
+/// Runs the log and topic components next to a peer, and routes signals between them according to <see cref="NodeWiring"/>. Each component
+/// starts when it is first needed, as in a live node.
 /// </summary>
 internal sealed class SimulatedParts(Service service, NodeLife life, MessageMemory memory) : INodeOutput
 {
@@ -114,7 +114,7 @@ internal sealed class SimulatedParts(Service service, NodeLife life, MessageMemo
             (_heard ??= []).Add(message);
     }
 
-    /// <summary>Does what the parts have asked of the peer, and hands them what its turn has brought.</summary>
+    /// <summary>Passes the broadcasts of this turn to the components, and executes their requests to the peer.</summary>
     public void EndTurn()
     {
         if (_heard is not null)

@@ -4,7 +4,7 @@ using HyperToken.Simulation.Checking;
 
 namespace HyperToken.Simulation.Services;
 
-/// <summary>A subscriber of a node over all its lives.</summary>
+/// <summary>A subscriber of a node, across all restarts of the node.</summary>
 internal sealed class SimulatedSubscriber(
     Service service, ServiceNode node, SubscriptionKind kind, string topic, TimeSpan ago, SimulatedHandler handler)
 {
@@ -13,10 +13,10 @@ internal sealed class SimulatedSubscriber(
     private SubscriptionChecker? _checker;
     private SubscriberLife? _life;
 
-    /// <summary>The time that it needs for each message, unless its handler says otherwise.</summary>
+    /// <summary>The time that the subscriber needs for each message, unless its handler specifies another.</summary>
     public TimeSpan Work { get; set; }
 
-    /// <summary>Its rules count from the node's next life on, and the rest at once.</summary>
+    /// <summary>The handler. A change of its rules takes effect after the node's next restart, and other changes immediately.</summary>
     public SimulatedHandler Handler { get; set; } = handler;
 
     public List<(Publication Message, bool IsMarked)> Deliveries { get; } = [];
@@ -25,7 +25,7 @@ internal sealed class SimulatedSubscriber(
 
     public List<LogGap> Gaps { get; } = [];
 
-    /// <summary>Whether the subscription has begun in the node's latest life.</summary>
+    /// <summary>Whether the subscription has started in the node's latest process.</summary>
     public bool HasBegun => _life?.HasBegun == true;
 
     public SubscriptionKey Key => new(topic, Name) { IsGroup = kind == SubscriptionKind.Group };
@@ -47,7 +47,7 @@ internal sealed class SimulatedSubscriber(
 /// <summary>The application's code in a subscriber. By default it is an actor that confirms every message.</summary>
 internal sealed record SimulatedHandler
 {
-    /// <summary>Null for those of an actor.</summary>
+    /// <summary>The handler's rules, or null for the rules of an actor subscriber.</summary>
     public HandlerRules? Rules { get; init; }
 
     /// <summary>Returns the key by which a message is ordered. Null if there are no keys.</summary>
@@ -55,13 +55,13 @@ internal sealed record SimulatedHandler
 
     public Func<Publication, NodeLife, bool> CanRead { get; init; } = static (_, _) => true;
 
-    /// <summary>Decides what an attempt with a number comes to.</summary>
+    /// <summary>Decides the outcome of an attempt, given the message and the attempt number.</summary>
     public Func<Publication, int, Reaction> React { get; init; } = static (_, _) => default;
 }
 
-/// <summary>Says how a simulated handler ends an attempt, and when.</summary>
-/// <param name="End">How it ends.</param>
-/// <param name="Takes">The time until then, or null for the usual one.</param>
+/// <summary>How and when a simulated handler ends an attempt.</summary>
+/// <param name="End">The outcome of the attempt.</param>
+/// <param name="Takes">The duration of the attempt, or null for the subscriber's usual handling time.</param>
 internal readonly record struct Reaction(HandlerEnd End, TimeSpan? Takes = null);
 
 internal enum HandlerEnd
@@ -70,6 +70,6 @@ internal enum HandlerEnd
     Throws,
     Parks,
 
-    /// <summary>It goes on to the next message without a word.</summary>
+    /// <summary>The handler moves on to the next message without confirming or failing this one.</summary>
     Forgets,
 }

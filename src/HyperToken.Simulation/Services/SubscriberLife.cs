@@ -134,7 +134,7 @@ internal sealed class SubscriberLife : IWorkerOutput
             _life.Parts.Signal(signal);
     }
 
-    /// <summary>The worst handler ignores it.</summary>
+    /// <summary>Ignores the cancellation, to simulate the worst case.</summary>
     void IWorkerOutput.Cancel(Attempt attempt)
     {
     }

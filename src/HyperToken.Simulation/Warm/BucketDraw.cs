@@ -17,7 +17,7 @@ internal ref struct BucketDraw
         _prefix = prefix;
         Depth = depth;
 
-        // A lookup stops filling a sub-prefix once it is no longer thin.
+        // A lookup stops filling a sub-prefix once it holds its share of the bucket.
         _evenly = Math.Max(1, (k + KademliaSettings.SubPrefixes - 1) / KademliaSettings.SubPrefixes);
     }
 

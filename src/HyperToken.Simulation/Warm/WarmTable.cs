@@ -12,10 +12,10 @@ internal sealed class WarmTable : IBucketSource
     private readonly Network _network;
     private readonly int _owner;
 
-    // The place at which each bucket begins, the place at which the last one ends, and then the buckets.
+    // Layout: the start offset of each bucket, the end offset of the last bucket, and then the contents of the buckets.
     private readonly UInt24[] _data;
 
-    /// <param name="network">What entries are made of.</param>
+    /// <param name="network">The shared data from which table entries are created.</param>
     /// <param name="owner">The peer that owns the table.</param>
     /// <param name="buckets">The peers in each bucket, farthest bucket first.</param>
     public WarmTable(Network network, int owner, List<int[]> buckets)

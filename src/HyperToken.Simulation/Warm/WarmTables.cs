@@ -14,10 +14,14 @@ internal sealed class WarmTables
 {
     private const int TriesPerContact = 16;
 
-    /// <summary>While a peer joins, others join too. It can learn about this percentage of the peers before it.</summary>
+    /// <summary>
+    /// Other peers join at the same time, so a joining peer chooses from a pool whose size is this percentage of the earlier peers.
+    /// </summary>
     private const int PoolPercent = 118;
 
-    /// <summary>Of 1,024 contacts in the farthest bucket, this many were met on the way, and fewer in each nearer bucket.</summary>
+    /// <summary>
+    /// Of 1,024 contacts in the farthest bucket, this many are adopted from other peers' tables. Each nearer bucket has fewer.
+    /// </summary>
     private const int MetOnTheWay = 360;
     private const int MetLessPerDepth = 60;
     private const int MetAtLeast = 110;

@@ -16,7 +16,7 @@ internal sealed record PlotAxis(string Title, double Min, double Max)
     /// <summary>The number format of the labels.</summary>
     public string Format { get; init; } = "#,0.######";
 
-    /// <summary>Creates a logarithmic axis for some values, with room for the outermost markers.</summary>
+    /// <summary>Creates a logarithmic axis for some values, with a margin for the outermost markers.</summary>
     public static PlotAxis Logarithmic(string title, IReadOnlyCollection<double> values)
     {
         var room = values.Max() > values.Min() * 1.5 ? 1.25 : 4;
@@ -26,7 +26,7 @@ internal sealed record PlotAxis(string Title, double Min, double Max)
     /// <summary>Creates an axis from 0 to slightly above the largest value.</summary>
     public static PlotAxis FromZero(string title, IReadOnlyCollection<double> values) => new(title, 0, Math.Max(1, values.Max() * 1.08));
 
-    /// <summary>Creates an axis for some values, with room for the outermost markers.</summary>
+    /// <summary>Creates an axis for some values, with a margin for the outermost markers.</summary>
     public static PlotAxis Around(string title, IReadOnlyCollection<double> values)
     {
         if (values.Min() > 0 && values.Max() / values.Min() > 30)

@@ -6,8 +6,8 @@ using HyperToken.Simulation.Results;
 namespace HyperToken.Simulation.Reports.Plots;
 
 /// <summary>
-/// Sorts results for plots. The horizontal axis shows the setting that was tried with the most values, or else the size of the network.
-/// Results that differ only by their random seed make one point, and those that differ only by the setting on the axis make one line.
+/// Groups results for plots. The horizontal axis shows the swept setting with the most values, or else the size of the network. Results
+/// that differ only by their random seed make one point, and those that differ only by the setting on the axis make one line.
 /// </summary>
 internal sealed class PlotData
 {
@@ -31,7 +31,7 @@ internal sealed class PlotData
         _hasNetworks = results.Select(FigureText.Network).Distinct().Skip(1).Any();
         _hasSizes = results.Select(result => result.Peers).Distinct().Skip(1).Any();
 
-        // Large networks are built warm by default, so a line may have both.
+        // Large networks are built warm by default, so one line may mix warm and protocol builds.
         _hasBuilds = results.GroupBy(result => result.Peers).Any(size => size.Select(result => result.Build).Distinct().Skip(1).Any());
         Lines = [.. results.GroupBy(NameOf).Select(line => new PlotLine(line.Key, [.. line.GroupBy(PositionOf).OrderBy(point => point.Key)]))];
     }
@@ -58,7 +58,7 @@ internal sealed class PlotData
     private static double? NumberOf(SimulationResult result, string setting) =>
         result.Swept?.GetValueOrDefault(setting) is { } text ? NumberText.Read(text) : null;
 
-    /// <summary>The start of the setting's description, which has its unit.</summary>
+    /// <summary>Returns the axis title: the setting's description up to the first semicolon, which includes the unit.</summary>
     private static string TitleOf(string setting)
     {
         var description = SimulationSettings.Find(setting)!.Description.Split(';')[0];
@@ -85,6 +85,8 @@ internal sealed class PlotData
 }
 
 /// <summary>Results that belong to one line of a plot.</summary>
-/// <param name="Name">What they have in common.</param>
-/// <param name="Points">The results by their place on the horizontal axis, from left to right. Those of one place differ by their random seed.</param>
+/// <param name="Name">A description of the settings that the results share.</param>
+/// <param name="Points">
+/// The results by their position on the horizontal axis, from left to right. Results at the same position differ by their random seed.
+/// </param>
 internal sealed record PlotLine(string Name, IReadOnlyList<IGrouping<double, SimulationResult>> Points);

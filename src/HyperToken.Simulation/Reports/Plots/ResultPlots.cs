@@ -70,7 +70,7 @@ public static class ResultPlots
         {
             foreach (var (place, point) in line.Points.Index())
             {
-                // The colour stands for the line, as in the other plots. A single line leaves the colours to its points.
+                // The colour identifies the line, as in the other plots. If there is only one line, it identifies the point instead.
                 var (color, style) = data.Lines.Count > 1 ? (number, place) : (place, 0);
                 plot.Add(new PlotSeries($"{line.Name}, {data.NameOf(point)}", Average([.. point], longest)) { Color = color, Style = style }, markers: false);
             }
