@@ -10,7 +10,7 @@ using Perfolizer.Horology;
 
 namespace HyperToken.Benchmarks;
 
-/// <summary>One process for all cases: nothing is generated and built in between.</summary>
+/// <summary>Runs all benchmarks in one process, so that no project has to be generated and built between them.</summary>
 internal sealed class BenchmarkConfig : ManualConfig
 {
     public BenchmarkConfig(bool isShort)

@@ -4,11 +4,11 @@ using System.Text.Json;
 namespace HyperToken.Benchmarks;
 
 /// <summary>
-/// This program again, in a process of its own. The parent writes one command a line to its input, and the child answers each with one line
-/// of JSON. The child ends when its input closes, so it does not outlive a parent that is killed.
+/// Runs this program in a child process. The parent writes one command per line to the child's standard input, and the child responds to
+/// each with one line of JSON. The child exits when its input closes, so it does not outlive a parent that is killed.
 /// </summary>
 /// <param name="args">The child's command line. Its verb has to call <see cref="ServeAsync"/>.</param>
-/// <param name="environment">Variables that the child gets unless this process has them.</param>
+/// <param name="environment">Environment variables for the child. Variables that this process already has take precedence.</param>
 internal sealed class ChildProcess(string[] args, IReadOnlyDictionary<string, string> environment) : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
@@ -23,10 +23,10 @@ internal sealed class ChildProcess(string[] args, IReadOnlyDictionary<string, st
     public int Id => _process.Id;
 
     /// <summary>Runs in the child, and answers commands until the input closes.</summary>
-    /// <param name="start">Starts the child's work, and returns the function that answers the words of a command.</param>
+    /// <param name="start">Starts the child's work, and returns the handler that maps the words of a command to a response.</param>
     public static async Task<int> ServeAsync(Func<Task<Func<string[], Task<object?>>>> start)
     {
-        // Logs go to the error output, so that they cannot be mistaken for answers.
+        // Logs go to standard error, so that they cannot be mistaken for responses.
         var answers = Console.Out;
         Console.SetOut(Console.Error);
         var answer = await start();
@@ -38,10 +38,10 @@ internal sealed class ChildProcess(string[] args, IReadOnlyDictionary<string, st
         return 0;
     }
 
-    /// <summary>Ends when the child has carried out the command. Give it one command at a time.</summary>
+    /// <summary>Completes when the child has executed the command. Send only one command at a time.</summary>
     public Task DoAsync(string command) => AskAsync<object?>(command);
 
-    /// <summary>Returns the child's answer. Give it one command at a time.</summary>
+    /// <summary>Returns the child's response. Send only one command at a time.</summary>
     public async Task<T> AskAsync<T>(string command)
     {
         await _process.StandardInput.WriteLineAsync(command);
@@ -50,7 +50,7 @@ internal sealed class ChildProcess(string[] args, IReadOnlyDictionary<string, st
         return JsonSerializer.Deserialize<T>(answer)!;
     }
 
-    /// <summary>Ends the child without waiting for it.</summary>
+    /// <summary>Kills the child without waiting for it to exit.</summary>
     public void Kill() => _process.Kill();
 
     public void Dispose()

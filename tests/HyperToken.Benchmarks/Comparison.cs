@@ -5,7 +5,8 @@ using System.Text.Json;
 namespace HyperToken.Benchmarks;
 
 /// <summary>
-/// Measures this build beside another one, in turns, so that whatever else the machine does slows down both. Each measurement is a process of its own.
+/// Compares this build with another one. The builds alternate, so that background load affects both. Each measurement runs in its own
+/// process.
 /// </summary>
 internal static class Comparison
 {
@@ -14,7 +15,7 @@ internal static class Comparison
 
     private const string Lines = "warm up\n/lookup random 2000\n/lookup random 2000\ngoodbye\n";
 
-    /// <summary>What is compared, whether more is better, and how it is read from a build.</summary>
+    /// <summary>The compared figures, in the order in which they are measured.</summary>
     private static readonly (string Name, bool MoreIsBetter)[] Figures =
     [
         ("2,000 peers join, s", false),
@@ -65,7 +66,7 @@ internal static class Comparison
         }
     }
 
-    /// <summary>The second half of the lookups counts: the first also compiles the code.</summary>
+    /// <summary>Only the second batch of lookups counts, because the first includes JIT compilation.</summary>
     private static async Task<double[]> UpAsync(string build)
     {
         using var process = Start(Find(build, "HyperToken.Node", "hypertoken.dll")!, "up", "--peers", "2000", "--seed", "1", "--json");
@@ -110,7 +111,7 @@ internal static class Comparison
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
-            // Both programs as `hypertoken` runs: many peers share one process.
+            // Both programs use the server GC, as `hypertoken` does, because many peers share one process.
             Environment = { ["DOTNET_gcServer"] = "1" },
         };
         return Process.Start(start)!;
@@ -123,7 +124,7 @@ internal static class Comparison
             throw new InvalidOperationException($"{process.StartInfo.ArgumentList[0]} ended with {process.ExitCode}.");
     }
 
-    /// <summary>A release build, in whichever folder below <c>bin</c> that commit puts it.</summary>
+    /// <summary>Finds a file of a release build. The output folder below <c>bin</c> differs between commits.</summary>
     public static string? Find(string checkout, string project, string file) =>
         new[] { "src", "tests" }
             .Select(folder => new DirectoryInfo(Path.Combine(checkout, folder, project, "bin")))

@@ -1,7 +1,7 @@
 namespace HyperToken.Benchmarks;
 
 /// <summary>One figure, measured in turns for another system or build and for this one.</summary>
-/// <param name="Name">What was measured.</param>
+/// <param name="Name">The name of the figure.</param>
 /// <param name="MoreIsBetter">Whether this build should have the higher figure.</param>
 /// <param name="Rounds">Both figures of each round.</param>
 internal sealed record Ratio(string Name, bool MoreIsBetter, IReadOnlyList<(double Theirs, double Ours)> Rounds)
@@ -10,7 +10,7 @@ internal sealed record Ratio(string Name, bool MoreIsBetter, IReadOnlyList<(doub
 
     public double Ours => MedianOf(Rounds.Select(round => round.Ours));
 
-    /// <summary>Ours divided by theirs, round by round, so that whatever else the machine does counts on both sides.</summary>
+    /// <summary>Our figure divided by theirs for each round, so that background load affects both sides.</summary>
     public IEnumerable<double> Each => Rounds.Select(round => round.Ours / round.Theirs);
 
     public double Median => MedianOf(Each);

@@ -14,7 +14,7 @@ using HyperToken.Benchmarks.Steady;
 
 namespace HyperToken.Benchmarks;
 
-/// <summary>What the program offers, printed by <c>--help</c> and without arguments.</summary>
+/// <summary>The help text, printed for <c>--help</c> or when there are no arguments.</summary>
 internal static class Usage
 {
     public const string Short = "--short";

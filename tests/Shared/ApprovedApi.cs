@@ -4,8 +4,8 @@ using PublicApiGenerator;
 namespace HyperToken.Tests.Shared;
 
 /// <summary>
-/// Compares the public surface of an assembly with the text that was agreed on. Linked into the test project of each
-/// published assembly; the agreed text is that project's <c>PublicApi.(assembly).txt</c>.
+/// Compares the public API of an assembly with its approved listing. This file is linked into the test project of each published assembly,
+/// and the listing is that project's <c>PublicApi.(assembly).txt</c>.
 /// </summary>
 internal static class ApprovedApi
 {
@@ -15,10 +15,10 @@ internal static class ApprovedApi
         ExcludeAttributes = ["System.ComponentModel.EditorBrowsableAttribute"],
     };
 
-    /// <summary>Fails where the surface differs, and leaves the surface found beside the agreed one.</summary>
+    /// <summary>Fails if the API differs, and writes the actual listing next to the approved one.</summary>
     public static void Check(Assembly assembly) => Check(assembly.GetName().Name!, assembly.GeneratePublicApi(Options));
 
-    /// <summary>Does the same for a package whose types are compiled into the tests.</summary>
+    /// <summary>Checks the API of a package whose types are compiled into the tests.</summary>
     public static void Check(string package, params Type[] types) => Check(package, types.GeneratePublicApi(Options));
 
     private static void Check(string package, string surface)
@@ -37,7 +37,7 @@ internal static class ApprovedApi
         var changes = agreed.Except(found).Select(line => $"- {line.Trim()}").Concat(found.Except(agreed).Select(line => $"+ {line.Trim()}"));
         Assert.Fail($"""
             {string.Join('\n', changes)}
-            The public API is not the one agreed on. If that is meant: cp '{receivedFile}' '{Path.Combine(ProjectFolder(), name)}'
+            The public API differs from the approved one. If the change is intended: cp '{receivedFile}' '{Path.Combine(ProjectFolder(), name)}'
             """);
     }
 

@@ -1,6 +1,6 @@
 namespace HyperToken.Tests.Shared;
 
-/// <summary>Waits for what takes a moment, and not for ever.</summary>
+/// <summary>Polls a condition, and fails the test after a time-out.</summary>
 internal static class Patience
 {
     public static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);

@@ -6,7 +6,7 @@ namespace HyperToken.Tests.Shared;
 /// <summary>Finds ports that a test has to know before something listens there, or that must stay unused afterwards.</summary>
 internal static class Ports
 {
-    /// <summary>The blocks lie below the ports that the system gives out.</summary>
+    /// <summary>The blocks lie below the range of ephemeral ports.</summary>
     private const int First = 10_000;
     private const int Blocks = 100;
     private const int BlockLength = 100;
@@ -16,10 +16,10 @@ internal static class Ports
     private static int _next;
     private static int _endOfBlock;
 
-    /// <summary>Returns a port that nobody listens at, and that no other test gets.</summary>
+    /// <summary>Returns an unused port that no other test gets.</summary>
     public static int Free() => FreeInARow(1);
 
-    /// <summary>Returns the first of several such ports.</summary>
+    /// <summary>Returns the first of several consecutive unused ports.</summary>
     public static int FreeInARow(int count)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(count, BlockLength);

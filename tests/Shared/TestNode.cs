@@ -6,7 +6,7 @@ using HyperToken.Clustering;
 
 namespace HyperToken.Tests.Shared;
 
-/// <summary>The settings and the faults of a cluster's node that runs in the process of a test.</summary>
+/// <summary>Settings and fault injection for a cluster node that runs in the test process.</summary>
 internal static class TestNode
 {
     /// <summary>No member is downed, and none is unreachable on a busy machine, unless a test says otherwise.</summary>
@@ -28,7 +28,7 @@ internal static class TestNode
             .ManagementCommand(new SetThrottle(Cluster.Get(other).SelfAddress, ThrottleTransportAdapter.Direction.Both, mode))
             .WaitAsync(Patience.Limit);
 
-    /// <summary>Ends a node as a crash would. Leaving in order takes seconds.</summary>
+    /// <summary>Stops a node as a crash would, because a graceful shutdown takes seconds.</summary>
     public static async Task KillAsync(ActorSystem node)
     {
         await ClusterPeer.Of(node).Peer.KillAsync();

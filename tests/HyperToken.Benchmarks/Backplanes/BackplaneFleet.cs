@@ -16,7 +16,7 @@ internal sealed class BackplaneFleet(string benchmark, Contender system) : IDisp
 
     public ChildProcess First => _nodes[0];
 
-    /// <param name="wires">Cables that can cut off the last node. They add a hop, so times are measured without them.</param>
+    /// <param name="wires">Proxies that can cut off the last node. They add a hop, so times are measured without them.</param>
     public async Task StartAsync(Wires? wires)
     {
         var first = wires?.Add() ?? WirePorts.Direct();

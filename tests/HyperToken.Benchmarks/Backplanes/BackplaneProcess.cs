@@ -82,7 +82,7 @@ internal abstract class BackplaneProcess
 
     /// <param name="services">The host's services.</param>
     /// <param name="inside">The port at which the node listens.</param>
-    /// <param name="outside">The port at which the others reach it.</param>
+    /// <param name="outside">The port at which other nodes reach the node.</param>
     /// <param name="seed">The port of the seed node.</param>
     private void AddNode(IServiceCollection services, string inside, string outside, string seed) =>
         services.AddAkka("backplane", akka => akka.AddHocon($$"""

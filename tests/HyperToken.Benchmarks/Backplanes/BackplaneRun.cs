@@ -4,10 +4,12 @@ using HyperToken.Benchmarks.Publishing;
 
 namespace HyperToken.Benchmarks.Backplanes;
 
-/// <summary>Measures one of our backplanes beside the one for Redis, with each node in a process of its own.</summary>
-/// <param name="Name">Its name on the command line.</param>
-/// <param name="Unit">What it counts.</param>
-/// <param name="CutColumns">What the nodes count after a cut. The first is what they have missed, and the first two must be zero.</param>
+/// <summary>Compares a HyperToken backplane with the Redis backplane, with each node in a process of its own.</summary>
+/// <param name="Name">The benchmark's name on the command line.</param>
+/// <param name="Unit">The unit of its throughput.</param>
+/// <param name="CutColumns">
+/// The names of the counts after a partition. The first counts missed messages, and the first two must be zero.
+/// </param>
 internal sealed record BackplaneRun(string Name, string Unit, string[] CutColumns)
 {
     public static readonly BackplaneRun Caches = new("caches", "invalidations", ["missed", "stale entries", "valid entries dropped"]);
@@ -43,7 +45,7 @@ internal sealed record BackplaneRun(string Name, string Unit, string[] CutColumn
         Console.WriteLine("|---|--:|--:|--:|--:|");
         await CutAsync(Redis);
 
-        // A direct link goes to the port that its node names, which no cable of ours can stand in for.
+        // Direct links are not tested here: they connect to the port that the node announces, and so bypass the proxies.
         return await CutAsync(Remote) && isComplete ? 0 : 1;
     }
 
@@ -99,7 +101,7 @@ internal sealed record BackplaneRun(string Name, string Unit, string[] CutColumn
     private static double RateOf(Published[] published) => published.Sum(each => each.Received.Sum())
         / Stopwatch.GetElapsedTime(published.Min(each => each.Began), published.Max(each => each.Ended)).TotalSeconds;
 
-    /// <summary>Cuts one node off while all nodes send, and prints a row. Returns whether all have arrived.</summary>
+    /// <summary>Cuts one node off while all nodes send, and prints a row. Returns whether all messages arrived.</summary>
     private async Task<bool> CutAsync(Contender system)
     {
         await using var wires = new Wires();

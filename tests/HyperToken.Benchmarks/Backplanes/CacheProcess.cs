@@ -7,7 +7,7 @@ using ZiggyCreatures.Caching.Fusion;
 
 namespace HyperToken.Benchmarks.Backplanes;
 
-/// <summary>A host with one cache, and no second level. Its messages are the removals of entries.</summary>
+/// <summary>A host with one cache and no second-level cache. Its messages are cache invalidations.</summary>
 internal sealed class CacheProcess(string[] args) : BackplaneProcess(args)
 {
     private static readonly FusionCacheEntryOptions OwnCopy = new(TimeSpan.FromHours(1)) { SkipBackplaneNotifications = true };

@@ -43,7 +43,7 @@ internal sealed class HubProcess(string[] args) : BackplaneProcess(args)
 
     protected override ValueTask SendAsync(object message) => new(_group.SendAsync("message", Node, message));
 
-    /// <summary>It does not wait, because a call to Redis blocks for seconds during the cut.</summary>
+    /// <summary>Does not await the call, because a call to Redis blocks for seconds during the partition.</summary>
     protected override Task SendInCutAsync(int number)
     {
         _ = _group.SendAsync("in-cut", Node, number)

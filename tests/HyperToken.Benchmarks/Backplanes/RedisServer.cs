@@ -3,7 +3,7 @@ using HyperToken.Benchmarks.Publishing;
 
 namespace HyperToken.Benchmarks.Backplanes;
 
-/// <summary>One Redis server on loopback, with default settings but for its snapshots.</summary>
+/// <summary>One Redis server on loopback, with default settings except that snapshots are off.</summary>
 internal sealed class RedisServer : IDisposable
 {
     private readonly Process _process;

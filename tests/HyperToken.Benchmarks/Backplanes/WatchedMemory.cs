@@ -2,7 +2,7 @@ using Microsoft.Extensions.Caching.Memory;
 
 namespace HyperToken.Benchmarks.Backplanes;
 
-/// <summary>A first level that reports its removals. FusionCache's own events would start a task for each.</summary>
+/// <summary>A first-level cache that reports removals. FusionCache's own events would start a task for each removal.</summary>
 internal sealed class WatchedMemory(Action<string> removed) : IMemoryCache
 {
     private readonly MemoryCache _entries = new(new MemoryCacheOptions());

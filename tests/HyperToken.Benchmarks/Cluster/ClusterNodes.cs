@@ -14,13 +14,12 @@ internal sealed class ClusterNodes(ClusterOptions options) : IAsyncDisposable
     private readonly string[] _topics = [.. Enumerable.Range(0, options.Topics).Select(number => $"talk.{number}")];
     private readonly List<(ActorSystem System, IActorRef Mediator, ClusterPeer Peer)> _nodes = [];
 
-    /// <summary>How many.</summary>
     public int Count => _nodes.Count;
 
-    /// <summary>The nodes that hear each message: all if there is one topic.</summary>
+    /// <summary>The number of nodes that receive each message. With a single topic, all nodes do.</summary>
     public int Hearers => _topics.Length == 1 ? Count : Math.Min(Count, SubscribersOfEach);
 
-    /// <summary>How many bytes the first node has given to its connections.</summary>
+    /// <summary>The number of bytes that the first node has written to its connections.</summary>
     public long SentByFirst => SentBytes.Of(_nodes[0].System);
 
     public static async Task<ClusterNodes> StartAsync(int count, ClusterOptions options, DeliveryCount deliveries)
@@ -37,7 +36,7 @@ internal sealed class ClusterNodes(ClusterOptions options) : IAsyncDisposable
 
     public Task PublishAsync(bool isHyperToken, int node, int number, object message)
     {
-        // A prime step, so that each publisher comes to all topics.
+        // The step is prime, so that each publisher uses all topics.
         var topic = _topics[(int)(number * 7919L / 3 % _topics.Length)];
         if (isHyperToken)
             return _nodes[node].Peer.Topics.PublishAsync(topic, message);
@@ -81,7 +80,7 @@ internal sealed class ClusterNodes(ClusterOptions options) : IAsyncDisposable
         return (system, mediator, await ClusterPeer.StartAsync(system));
     }
 
-    /// <summary>Subscribes nodes at random, and waits until DistributedPubSub has told every node of all of them.</summary>
+    /// <summary>Subscribes nodes at random, and waits until DistributedPubSub has gossiped all subscriptions to every node.</summary>
     private async Task SubscribeAsync(DeliveryCount deliveries)
     {
         var random = new Random(1);

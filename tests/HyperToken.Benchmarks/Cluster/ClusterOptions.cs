@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace HyperToken.Benchmarks.Cluster;
 
-/// <summary>What the verb <c>cluster</c> was asked for.</summary>
+/// <summary>The options of the verb <c>cluster</c>.</summary>
 internal sealed record ClusterOptions
 {
     public const string Usage = "cluster [--nodes 5,20,50] [--deliveries 100000] [--in-flight 64,1024] [--bytes 256] [--rounds 3] [--messages bytes|records] [--links remote|direct] [--topics 1]";
@@ -28,10 +28,10 @@ internal sealed record ClusterOptions
     /// <summary>The number of topics. If there are several, they are selective, and each has three subscribers.</summary>
     public int Topics { get; private init; } = 1;
 
-    /// <summary>Rounds, each with every measurement once.</summary>
+    /// <summary>The number of rounds. Each round takes every measurement once.</summary>
     public int Rounds { get; private init; } = 3;
 
-    /// <summary>Reads the command line; null when it is wrong.</summary>
+    /// <summary>Parses the command line. Returns null if it is invalid.</summary>
     public static ClusterOptions? Read(ReadOnlySpan<string> args)
     {
         if (args is [])

@@ -8,7 +8,7 @@ internal static class ClusterRun
 {
     private const int SingleMessages = 500;
 
-    /// <summary>The runtime goes on optimizing the code for about this much CPU time.</summary>
+    /// <summary>The JIT compiler keeps optimizing the code for about this much CPU time.</summary>
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
@@ -65,7 +65,7 @@ internal static class ClusterRun
             .Append(new Load(Publishers: 1, InFlight: 1, SingleMessages, payload)));
     }
 
-    /// <summary>Measures one load with both systems, round after round, after one that does not count.</summary>
+    /// <summary>Measures one load with both systems for several rounds, after one warm-up round.</summary>
     private static async Task<Row[]> CompareAsync(ClusterNodes nodes, DeliveryCount count, Load load, int rounds)
     {
         var results = new List<(Figures Theirs, Figures Ours)>();
@@ -90,7 +90,7 @@ internal static class ClusterRun
             isMain);
     }
 
-    /// <summary>Every node says hello until all its subscribers hear it: a peer may still be joining.</summary>
+    /// <summary>Publishes from each node until all its subscribers receive a message, because a peer may still be joining.</summary>
     private static async Task GreetAsync(ClusterNodes nodes, DeliveryCount count, bool isHyperToken)
     {
         for (var node = 0; node < nodes.Count; node++)
@@ -135,15 +135,14 @@ internal static class ClusterRun
     /// <summary>A row of the table. <see cref="MainRatios"/> watches the main ones.</summary>
     internal sealed record Row(int Nodes, int InFlight, Ratio Ratio, bool IsMain);
 
-    /// <summary>What is published.</summary>
     private sealed record Load(int Publishers, int InFlight, int Messages, Payload Payload);
 
-    /// <summary>What came of it.</summary>
-    /// <param name="PerSecond">Deliveries a second.</param>
-    /// <param name="Processor">Processor time a delivery, in µs.</param>
-    /// <param name="Milliseconds">Time a message; with one on its way at once, until the last subscriber has it.</param>
-    /// <param name="SentBytes">What the first node sent for each message.</param>
-    /// <param name="Allocated">Bytes allocated a delivery.</param>
-    /// <param name="Paused">Pauses of the garbage collector a delivery, in µs.</param>
+    /// <summary>The results of one measurement.</summary>
+    /// <param name="PerSecond">Deliveries per second.</param>
+    /// <param name="Processor">CPU time per delivery, in µs.</param>
+    /// <param name="Milliseconds">Time per message. With one message in flight, this is the latency to the last subscriber.</param>
+    /// <param name="SentBytes">Bytes that the first node sent per message.</param>
+    /// <param name="Allocated">Bytes allocated per delivery.</param>
+    /// <param name="Paused">Garbage collection pauses per delivery, in µs.</param>
     private sealed record Figures(double PerSecond, double Processor, double Milliseconds, double SentBytes, double Allocated, double Paused);
 }

@@ -1,6 +1,6 @@
 namespace HyperToken.Benchmarks.Cluster;
 
-/// <summary>Counts how many nodes have heard each message, and lets the next one go when all have.</summary>
+/// <summary>Counts the nodes that have received each message, and limits the number of messages in flight.</summary>
 internal sealed class DeliveryCount
 {
     private int[] _missing = [];
@@ -8,10 +8,10 @@ internal sealed class DeliveryCount
     private TaskCompletionSource _all = new();
     private int _open;
 
-    /// <summary>Begins to count anew.</summary>
-    /// <param name="messages">How many will be published.</param>
-    /// <param name="nodes">How many hear each of them.</param>
-    /// <param name="inFlight">How many may be in flight.</param>
+    /// <summary>Resets the counts for a new measurement.</summary>
+    /// <param name="messages">The number of messages that will be published.</param>
+    /// <param name="nodes">The number of nodes that receive each message.</param>
+    /// <param name="inFlight">The maximum number of messages in flight.</param>
     public void Begin(int messages, int nodes, int inFlight)
     {
         _missing = [.. Enumerable.Repeat(nodes, messages)];
@@ -23,7 +23,7 @@ internal sealed class DeliveryCount
     /// <summary>Waits until one more message may be published.</summary>
     public Task<bool> RoomAsync(TimeSpan limit) => _room.WaitAsync(limit);
 
-    /// <summary>Waits until everybody has heard everything.</summary>
+    /// <summary>Waits until all nodes have received all messages. Returns false after a time-out.</summary>
     public async Task<bool> AllAsync(TimeSpan limit) => await Task.WhenAny(_all.Task, Task.Delay(limit)) == _all.Task;
 
     public void Heard(object message)

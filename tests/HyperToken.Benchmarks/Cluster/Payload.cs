@@ -2,8 +2,8 @@ using System.Buffers.Binary;
 
 namespace HyperToken.Benchmarks.Cluster;
 
-/// <summary>A kind of message. Its type decides on the serializer, so DistributedPubSub and HyperToken use the same one.</summary>
-/// <param name="Label">Tells its rows from the others.</param>
+/// <summary>A kind of message. Its type determines the serializer, so DistributedPubSub and HyperToken use the same one.</summary>
+/// <param name="Label">The text that identifies its rows in the results.</param>
 /// <param name="Create">Makes the message with a given number.</param>
 internal sealed record Payload(string Label, Func<int, object> Create)
 {

@@ -4,7 +4,7 @@ using Google.Protobuf;
 
 namespace HyperToken.Benchmarks.Cluster;
 
-/// <summary>Counts the bytes that each node gives to its connections. Akka.Remote calls this a transport adapter, and creates it by its name.</summary>
+/// <summary>An Akka.Remote transport adapter that counts the bytes that each node sends. Akka.Remote creates it by its type name.</summary>
 internal sealed class SentBytes : ITransportAdapterProvider
 {
     private static readonly Dictionary<ActorSystem, Counter> Counters = [];
@@ -46,7 +46,7 @@ internal sealed class SentBytes : ITransportAdapterProvider
         }
 
         /// <param name="counter">The counter.</param>
-        /// <param name="upstream">The listener of Akka.Remote, which comes when the node listens already.</param>
+        /// <param name="upstream">The listener of Akka.Remote, which becomes available only after the node has started listening.</param>
         private sealed class Listener(Counter counter, Task<IAssociationEventListener> upstream) : IAssociationEventListener
         {
             public async void Notify(IAssociationEvent ev) =>

@@ -4,17 +4,17 @@ using System.Text;
 
 namespace HyperToken.Benchmarks.Crowded;
 
-/// <summary>Clients of a relay that say nothing and read everything. They look at no message, so that many fit beside the relay on one machine.</summary>
+/// <summary>Relay clients that only receive. They do not parse messages, so that many can run on the same machine as the relay.</summary>
 internal sealed class ClientCrowd(IPEndPoint relay)
 {
-    /// <summary>By default a relay takes 1,000 clients from one address.</summary>
+    /// <summary>By default, a relay accepts 1,000 clients from one address.</summary>
     private const int ClientsPerAddress = 900;
 
     private readonly List<Socket> _sockets = [];
     private readonly List<Task> _reading = [];
     private long _bytes;
 
-    /// <summary>How many bytes all of them have received.</summary>
+    /// <summary>The total number of bytes that the clients have received.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
     /// <summary>Connects clients, all at once.</summary>

@@ -46,7 +46,7 @@ internal static class CrowdedRun
         await relay.WaitForExitAsync();
         return 0;
 
-        // Until the relay has nothing more to say and to do.
+        // Waits until the relay has stopped sending and its CPU is idle.
         async Task<double> SettleAsync(long began)
         {
             var (bytes, worked, since) = (-1L, TimeSpan.Zero, Stopwatch.GetTimestamp());

@@ -5,7 +5,7 @@ using HyperToken.Clustering;
 namespace HyperToken.Benchmarks.CutOff;
 
 /// <summary>Members of an Akka.NET cluster, each with one subscriber to one topic: of DistributedPubSub, or of HyperToken.</summary>
-/// <param name="isHyperToken">Whose topic it is.</param>
+/// <param name="isHyperToken">Whether to use HyperToken's topics instead of DistributedPubSub.</param>
 internal sealed class ClusterNetwork(bool isHyperToken) : INetwork
 {
     private const string Topic = "talk";
@@ -17,9 +17,9 @@ internal sealed class ClusterNetwork(bool isHyperToken) : INetwork
         if (_nodes.Count == 0)
             _firstPort = ports.Outside;
 
-        // By default the split-brain resolver removes a node that has been unreachable for 20 seconds, and it would have to be restarted.
-        // Whoever expects longer cuts makes it wait for longer. The shutdown hook is off so that Ctrl-C does not wait until every member has
-        // left the cluster. Everything else is as Akka.NET ships it.
+        // By default, the split-brain resolver removes a node that has been unreachable for 20 seconds, and the node must then be
+        // restarted. An operator who expects longer partitions raises that time-out, as this benchmark does. The shutdown hook is off so
+        // that Ctrl-C does not wait until every member has left the cluster. All other settings are Akka.NET's defaults.
         var system = ActorSystem.Create("cluster", $$"""
             akka {
               loglevel = OFF

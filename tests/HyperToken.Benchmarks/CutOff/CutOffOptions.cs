@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace HyperToken.Benchmarks.CutOff;
 
-/// <summary>What the verb <c>cut-off</c> was asked for.</summary>
+/// <summary>The options of the verb <c>cut-off</c>.</summary>
 internal sealed record CutOffOptions
 {
     public const string Usage = "cut-off [--seconds 60] [--nodes 5] [--rate 10] [--cluster] [--json]";
@@ -13,16 +13,16 @@ internal sealed record CutOffOptions
     /// <summary>Nodes of each network, the cut one included.</summary>
     public int Nodes { get; private init; } = 5;
 
-    /// <summary>Messages a second, of all nodes together.</summary>
+    /// <summary>The total number of messages per second from all nodes.</summary>
     public int Rate { get; private init; } = 10;
 
-    /// <summary>Whether HyperToken's nodes are members of a cluster, too, and not linked by WebSocket.</summary>
+    /// <summary>Whether HyperToken's nodes form a cluster instead of being linked by WebSocket.</summary>
     public bool IsCluster { get; private init; }
 
     /// <summary>Whether the result is one line of JSON.</summary>
     public bool Json { get; private init; }
 
-    /// <summary>Reads the command line; null when it is wrong.</summary>
+    /// <summary>Parses the command line. Returns null if it is invalid.</summary>
     public static CutOffOptions? Read(ReadOnlySpan<string> args)
     {
         if (args is [])

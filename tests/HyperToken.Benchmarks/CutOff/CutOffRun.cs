@@ -3,8 +3,8 @@ using System.Text.Json;
 namespace HyperToken.Benchmarks.CutOff;
 
 /// <summary>
-/// One node is cut off while all go on talking. What does it have in the end, and what do the others have of what it said? The same for
-/// Akka.NET's DistributedPubSub and for HyperToken, at the same time and over the same kind of cables.
+/// Cuts one node off while all nodes keep publishing, and counts the messages that finally arrive in each direction. Measures Akka.NET's
+/// DistributedPubSub and HyperToken at the same time, through the same kind of proxies.
 /// </summary>
 internal static class CutOffRun
 {
@@ -18,8 +18,8 @@ internal static class CutOffRun
             return 2;
         }
 
-        // What a cut does to connections decides what DistributedPubSub loses, so both cases are measured. Connections survive a pulled
-        // cable, because TCP sends again what was lost. They do not survive a firewall that restarts, or a node that gets another address.
+        // DistributedPubSub's losses depend on whether connections survive the partition, so both cases are measured. Connections survive a
+        // pulled cable, because TCP retransmits. They do not survive a firewall restart or a change of address.
         Trial[] trials =
         [
             new(new ClusterNetwork(isHyperToken: false), options, keepsConnections: true),
@@ -35,7 +35,7 @@ internal static class CutOffRun
             await Console.Error.WriteLineAsync($"{trials.Length} networks of {options.Nodes} nodes run; one node of each is cut off for {options.Seconds} s.");
             var results = await Task.WhenAll(trials.Select(trial => trial.CutAsync()));
 
-            // One network at a time, in turns. The best round counts: whatever else the machine does can only slow it down.
+            // The networks take turns. The best round counts, because background load can only slow a round down.
             for (var round = 0; round < BurstRounds; round++)
             {
                 for (var i = 0; i < trials.Length; i++)

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace HyperToken.Benchmarks.CutOff;
 
-/// <summary>The results for people, as Markdown.</summary>
+/// <summary>Formats the results as Markdown.</summary>
 internal static class CutOffTable
 {
     public static string Write(string title, TrialResult pubSub, TrialResult hyperToken)

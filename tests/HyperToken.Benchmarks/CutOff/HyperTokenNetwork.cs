@@ -26,7 +26,7 @@ internal sealed class HyperTokenNetwork(string hocon = "") : INetwork
                 hear(message.Body.Payload.ToArray());
         });
 
-        // The first has nobody to join. The others go on trying until it answers.
+        // The first peer has no bootstrap peer. Later peers retry until the first one responds.
         await (_nodes.Count == 1 ? peer.JoinAsync() : peer.JoinAsync(_nodes[0].Peer.Contact));
     }
 
@@ -34,7 +34,7 @@ internal sealed class HyperTokenNetwork(string hocon = "") : INetwork
 
     public async ValueTask DisposeAsync()
     {
-        // The systems first: a listener waits until its connections have ended.
+        // Stop the actor systems first, because a listener waits until its connections have closed.
         await Task.WhenAll(_nodes.Select(node => node.System.Terminate()));
         await Task.WhenAll(_nodes.Select(node => node.Listener.DisposeAsync().AsTask()));
     }

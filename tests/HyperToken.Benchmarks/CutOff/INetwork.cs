@@ -1,10 +1,10 @@
 namespace HyperToken.Benchmarks.CutOff;
 
-/// <summary>Nodes that talk to each other: what is said at one is to be heard at every other.</summary>
+/// <summary>A network in which every published message should reach all other nodes.</summary>
 internal interface INetwork : IAsyncDisposable
 {
-    /// <summary>Starts one more node, and ends when it has joined those before it.</summary>
-    /// <param name="ports">Where it listens, and where others reach it.</param>
+    /// <summary>Starts another node, and completes when it has joined the earlier nodes.</summary>
+    /// <param name="ports">The ports at which the node listens and at which other nodes reach it.</param>
     /// <param name="hear">Called with every message that the node hands to its application.</param>
     Task AddNodeAsync(WirePorts ports, Action<byte[]> hear);
 

@@ -3,22 +3,22 @@ using System.Diagnostics;
 
 namespace HyperToken.Benchmarks.CutOff;
 
-/// <summary>A message, and which nodes have heard it.</summary>
+/// <summary>A message, and the nodes that have received it.</summary>
 internal sealed class Message(int number, int speaker, int nodes)
 {
     private readonly int[] _copies = new int[nodes];
     private readonly long[] _since = new long[nodes];
 
-    /// <summary>The node that says it.</summary>
+    /// <summary>The index of the publishing node.</summary>
     public int Speaker { get; } = speaker;
 
-    /// <summary>When it was said, as <see cref="Stopwatch"/> counts.</summary>
+    /// <summary>The <see cref="Stopwatch"/> timestamp of the publication.</summary>
     public long SaidAt { get; } = Stopwatch.GetTimestamp();
 
     /// <summary>The number of a message that has arrived.</summary>
     public static int NumberOf(byte[] bytes) => BinaryPrimitives.ReadInt32LittleEndian(bytes);
 
-    /// <summary>What is sent: the number, and as much as a line of text.</summary>
+    /// <summary>Returns the payload: the message number, padded to the length of a line of text.</summary>
     public byte[] ToBytes()
     {
         var bytes = new byte[100];
@@ -26,19 +26,19 @@ internal sealed class Message(int number, int speaker, int nodes)
         return bytes;
     }
 
-    /// <summary>A node hands a copy to its application.</summary>
+    /// <summary>Records that a node has delivered a copy to its application.</summary>
     public void Hear(int node)
     {
         Interlocked.CompareExchange(ref _since[node], Stopwatch.GetTimestamp(), 0);
         Interlocked.Increment(ref _copies[node]);
     }
 
-    /// <summary>How many copies a node has handed to its application, and when the first.</summary>
+    /// <summary>Returns the number of copies that a node has delivered, and the timestamp of the first.</summary>
     public (int Copies, long Since) At(int node) => (Volatile.Read(ref _copies[node]), Volatile.Read(ref _since[node]));
 
-    /// <summary>How long the first copy took to a node, or zero if it has none.</summary>
+    /// <summary>Returns the latency of the first copy at a node, or zero if none has arrived.</summary>
     public TimeSpan DelayAt(int node) => At(node) is { Copies: > 0, Since: var since } ? Stopwatch.GetElapsedTime(SaidAt, since) : default;
 
-    /// <summary>Whether all of the first nodes have it.</summary>
+    /// <summary>Whether the first <paramref name="nodes"/> nodes all have the message.</summary>
     public bool IsHeardBy(int nodes) => Enumerable.Range(0, nodes).All(node => node == Speaker || At(node).Copies > 0);
 }

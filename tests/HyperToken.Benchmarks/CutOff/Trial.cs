@@ -3,29 +3,32 @@ using System.Diagnostics;
 
 namespace HyperToken.Benchmarks.CutOff;
 
-/// <summary>One network, of which the last node is cut off while all go on talking.</summary>
+/// <summary>Runs one network whose last node is cut off while all nodes keep publishing.</summary>
 /// <param name="network">Not started yet; disposed with the trial.</param>
-/// <param name="options">How many nodes, how long, how often.</param>
+/// <param name="options">The number of nodes, the length of the partition, and the message rate.</param>
 /// <param name="keepsConnections">Whether the connections of the node survive the cut.</param>
 internal sealed class Trial(INetwork network, CutOffOptions options, bool keepsConnections) : IAsyncDisposable
 {
     private const int SecondsBefore = 5;
 
-    /// <summary>Akka.Remote waits for 5 seconds before it connects again to a node that it has lost; leave it more than that.</summary>
+    /// <summary>Longer than the 5 seconds that Akka.Remote waits before it reconnects to a lost node.</summary>
     private const int SecondsAfter = 15;
 
     private const int BurstMessages = 2000;
     private const int BurstAtOnce = 200;
     private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(2);
 
-    /// <summary>What is still missing so long after the last message is lost. HyperToken compares all that it keeps every 15 seconds.</summary>
+    /// <summary>
+    /// A message counts as lost if it is still missing this long after the last publication. HyperToken compares all retained messages
+    /// every 15 seconds.
+    /// </summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     private readonly Wires _wires = new();
     private readonly ConcurrentDictionary<int, Message> _messages = new();
     private readonly int _cutNode = options.Nodes - 1;
 
-    /// <summary>Starts all nodes, and ends when each hears every other.</summary>
+    /// <summary>Starts all nodes, and completes when each receives messages from every other.</summary>
     public async Task StartAsync()
     {
         for (var node = 0; node < options.Nodes; node++)
@@ -43,7 +46,7 @@ internal sealed class Trial(INetwork network, CutOffOptions options, bool keepsC
         await GreetAsync(options.Nodes);
     }
 
-    /// <summary>All nodes talk before, during and after the cut; then waits for what is still to come.</summary>
+    /// <summary>Publishes from all nodes before, during and after the partition, and then waits for late messages.</summary>
     public async Task<TrialResult> CutAsync()
     {
         var before = await TalkAsync(SecondsBefore);
@@ -62,8 +65,8 @@ internal sealed class Trial(INetwork network, CutOffOptions options, bool keepsC
             Heard.Of(saidByOthers, others, cutEnded));
     }
 
-    /// <summary>One node talks as fast as it can.</summary>
-    /// <returns>Messages a second, until all nodes have heard all of them; 0 if some were lost.</returns>
+    /// <summary>Publishes from one node as fast as possible.</summary>
+    /// <returns>Messages per second until all nodes have received them all, or 0 if some were lost.</returns>
     public async Task<double> BurstAsync()
     {
         var began = Stopwatch.GetTimestamp();
@@ -80,7 +83,7 @@ internal sealed class Trial(INetwork network, CutOffOptions options, bool keepsC
         await _wires.DisposeAsync();
     }
 
-    /// <summary>The first nodes say hello until all of them hear each other: then they are connected.</summary>
+    /// <summary>Publishes from the first nodes until all of them receive each other's messages.</summary>
     private async Task GreetAsync(int nodes)
     {
         var began = Stopwatch.GetTimestamp();
@@ -91,14 +94,14 @@ internal sealed class Trial(INetwork network, CutOffOptions options, bool keepsC
         }
     }
 
-    /// <summary>All nodes say something in turns, at an even rate.</summary>
+    /// <summary>Publishes from all nodes in turn, at a constant rate.</summary>
     private async Task<List<Message>> TalkAsync(int seconds)
     {
         var said = new List<Message>();
         var began = Stopwatch.GetTimestamp();
         while (said.Count < seconds * options.Rate)
         {
-            // By the clock, so that a busy machine does not make the cut longer.
+            // Pace by the clock, so that a busy machine does not prolong the partition.
             var early = TimeSpan.FromSeconds((said.Count + 1.0) / options.Rate) - Stopwatch.GetElapsedTime(began);
             if (early > TimeSpan.Zero)
                 await Task.Delay(early);
@@ -106,7 +109,7 @@ internal sealed class Trial(INetwork network, CutOffOptions options, bool keepsC
             var message = NewMessage(speaker: said.Count % options.Nodes);
             said.Add(message);
 
-            // Do not wait: a node that cannot send must not silence the others. What it refuses to send counts as missing.
+            // Do not await: a node that cannot send must not block the other nodes. A message that it rejects counts as missing.
             _ = network.SayAsync(message.Speaker, message.ToBytes());
         }
 
@@ -141,12 +144,12 @@ internal sealed class Trial(INetwork network, CutOffOptions options, bool keepsC
     }
 }
 
-/// <summary>What one network made of the cut.</summary>
-/// <param name="AtCutNode">What the others said, at the cut node.</param>
-/// <param name="FromCutNode">What the cut node said, at the others.</param>
-/// <param name="AmongOthers">What the others said, at each other.</param>
+/// <summary>The deliveries of one network in a trial.</summary>
+/// <param name="AtCutNode">Deliveries from the other nodes to the cut-off node.</param>
+/// <param name="FromCutNode">Deliveries from the cut-off node to the other nodes.</param>
+/// <param name="AmongOthers">Deliveries among the other nodes.</param>
 internal sealed record TrialResult(Heard AtCutNode, Heard FromCutNode, Heard AmongOthers)
 {
-    /// <summary>Messages a second that one node gets to all others.</summary>
+    /// <summary>The throughput from one node to all others, in messages per second.</summary>
     public double BurstPerSecond { get; init; }
 }

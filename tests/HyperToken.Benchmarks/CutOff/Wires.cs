@@ -4,11 +4,11 @@ using System.Net.Sockets;
 namespace HyperToken.Benchmarks.CutOff;
 
 /// <summary>The two ports of a node.</summary>
-/// <param name="Inside">Where the node listens.</param>
-/// <param name="Outside">Where the others connect.</param>
+/// <param name="Inside">The port at which the node listens.</param>
+/// <param name="Outside">The port to which other nodes connect.</param>
 internal readonly record struct WirePorts(int Inside, int Outside)
 {
-    /// <summary>The ports of a node that others reach without a cable of ours. It has to be told its port before it listens there.</summary>
+    /// <summary>Returns the ports of a node without a proxy. The node needs to know its port before it starts listening.</summary>
     public static WirePorts Direct()
     {
         using var free = new TcpListener(IPAddress.Loopback, 0);
@@ -21,8 +21,8 @@ internal readonly record struct WirePorts(int Inside, int Outside)
 }
 
 /// <summary>
-/// The cables between the nodes of one network. Nodes reach each other only through the ports here, which pass all bytes on to where the
-/// node listens. One node can be cut off: nothing gets through to it or from it, and nobody is told, just as when a cable is pulled.
+/// TCP proxies between the nodes of one network. Nodes reach each other only through these proxies. One node can be cut off: no bytes pass
+/// in either direction and neither side is notified, as when a cable is pulled.
 /// </summary>
 internal sealed class Wires : IAsyncDisposable
 {
@@ -30,10 +30,10 @@ internal sealed class Wires : IAsyncDisposable
     private readonly List<TcpListener> _listeners = [];
     private volatile bool _isCutNodeThere;
 
-    /// <summary>Everything to and from the cut node waits for this. It ends with whether the connection still works.</summary>
+    /// <summary>All traffic to and from the cut-off node awaits this task. Its result is whether the connection survives.</summary>
     private volatile Task<bool> _passage = Task.FromResult(true);
 
-    /// <summary>Lays the cable to one more node.</summary>
+    /// <summary>Adds a proxy for another node.</summary>
     public WirePorts Add()
     {
         var listener = new TcpListener(IPAddress.Loopback, 0);
@@ -45,15 +45,15 @@ internal sealed class Wires : IAsyncDisposable
     }
 
     /// <summary>
-    /// Every connection from now on belongs to the node that will be cut off. Nothing in a connection tells who opened it. So the others
-    /// have to be connected to each other before, and the node that will be cut off starts last.
+    /// Attributes all later connections to the node that will be cut off. A proxy cannot see which node opened a connection, so the other
+    /// nodes must already be connected to each other, and this node must start last.
     /// </summary>
     public void CutNodeComes() => _isCutNodeThere = true;
 
     /// <summary>Cuts the node off.</summary>
     /// <returns>
-    /// Ends the cut. With true the connections go on where they were, and bring at once what waited: kinder than a real network, where TCP
-    /// tries again after ever longer pauses. With false every connection that was used during the cut is reset.
+    /// An action that heals the partition. With true, connections resume and deliver their buffered data immediately, which is faster than
+    /// on a real network, where TCP backs off. With false, every connection that was used during the partition is reset.
     /// </returns>
     public Action<bool> Cut()
     {
@@ -110,7 +110,7 @@ internal sealed class Wires : IAsyncDisposable
         }
         catch (Exception broken) when (broken is IOException or SocketException or ObjectDisposedException)
         {
-            // The other side does not hear of it before the cut has ended.
+            // The other side must not see the failure before the partition heals.
             if (isCuttable)
                 await _passage.WaitAsync(_end.Token);
 

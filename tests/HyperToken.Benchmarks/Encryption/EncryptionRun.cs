@@ -70,7 +70,7 @@ internal static class EncryptionRun
             : throw new TimeoutException("Some messages were lost.");
     }
 
-    /// <summary>Connects and proves both ids, one connection after the other.</summary>
+    /// <summary>Opens connections one after another, each with mutual authentication.</summary>
     private static async Task<double[]> DialAsync(Network network)
     {
         var listener = network.Peers[0];

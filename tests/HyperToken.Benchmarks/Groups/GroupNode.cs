@@ -26,7 +26,7 @@ internal static class GroupNode
 
     /// <param name="kind">The system.</param>
     /// <param name="port">The port of the NATS server, or of the publisher, which is the cluster's seed node.</param>
-    /// <param name="isMember">Whether it handles jobs.</param>
+    /// <param name="isMember">Whether the process handles jobs.</param>
     public static Task<int> RunAsync(MemberKind kind, string port, bool isMember) => ChildProcess.ServeAsync(async () =>
     {
         var jobs = new Jobs();
@@ -58,7 +58,7 @@ internal static class GroupNode
         };
     });
 
-    /// <summary>Returns the time at which it began.</summary>
+    /// <summary>Returns the timestamp at which publishing began.</summary>
     private static async Task<long> PublishAsync(Func<byte[], Task> publish, int first, int count, int millis, int calls)
     {
         var (began, next) = (Stopwatch.GetTimestamp(), first - 1);

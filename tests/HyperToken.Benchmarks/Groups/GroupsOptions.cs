@@ -14,7 +14,7 @@ internal sealed record GroupsOptions
     /// <summary>Messages of one measurement with empty handlers. A node without a log file keeps 100,000 by default.</summary>
     public int Messages { get; private init; } = 50_000;
 
-    /// <summary>How many calls the publisher has open at once.</summary>
+    /// <summary>The number of concurrent publish calls.</summary>
     public int Calls { get; private init; } = 256;
 
     /// <summary>Rounds with empty handlers, after the warm-up.</summary>
@@ -26,7 +26,7 @@ internal sealed record GroupsOptions
     /// <summary>The path of the server, or its name on the PATH.</summary>
     public string NatsServer { get; private init; } = "nats-server";
 
-    /// <summary>Reads the command line; null when it is wrong.</summary>
+    /// <summary>Parses the command line. Returns null if it is invalid.</summary>
     public static GroupsOptions? Read(ReadOnlySpan<string> args)
     {
         if (args is [])

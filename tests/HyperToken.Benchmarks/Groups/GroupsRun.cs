@@ -5,7 +5,10 @@ using static System.FormattableString;
 
 namespace HyperToken.Benchmarks.Groups;
 
-/// <summary>A group whose members are processes: its rate beside JetStream's pull consumers, and how busy it keeps slow members.</summary>
+/// <summary>
+/// Measures a group whose members are processes: its throughput compared with JetStream's pull consumers, and the utilization of slow
+/// members.
+/// </summary>
 internal static class GroupsRun
 {
     private const int WarmUpRounds = 2;
@@ -109,7 +112,7 @@ internal static class GroupsRun
             var alone = await team.WorkOffAsync(shortJobs);
             Print("short jobs only", alone.BusyShares(until: alone.All.Max(job => job.Began)));
 
-            // The short jobs are enough for all members, so those beside the long job cannot run out of work.
+            // There are enough short jobs for all members, so no member runs out of work during the long job.
             var beside = await team.WorkOffAsync((1, options.Seconds * 1000), shortJobs);
             Print($"during one job of {options.Seconds} s", beside.BusyShares(until: beside.All.MinBy(job => job.Number).Ended));
 

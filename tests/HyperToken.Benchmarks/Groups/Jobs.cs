@@ -3,7 +3,9 @@ using System.Diagnostics;
 
 namespace HyperToken.Benchmarks.Groups;
 
-/// <summary>The work of one member, the same for all systems. A job is 256 bytes that begin with its number and its milliseconds.</summary>
+/// <summary>
+/// The job handler of one member, the same for all systems. A job is 256 bytes that begin with its number and its duration in ms.
+/// </summary>
 internal sealed class Jobs
 {
     public const int Bytes = 256;
@@ -28,7 +30,7 @@ internal sealed class Jobs
 
     public void Release() => _gate?.TrySetResult();
 
-    /// <summary>Returns what was handled since the last call.</summary>
+    /// <summary>Returns the jobs that were handled since the last call.</summary>
     public List<Handled> Take()
     {
         List<Handled> taken = [];
@@ -39,7 +41,7 @@ internal sealed class Jobs
     }
 
     /// <param name="job">The job.</param>
-    /// <param name="message">Is told that a long job goes on. JetStream gets only empty jobs, and passes null.</param>
+    /// <param name="message">Receives progress reports during a long job. JetStream gets only empty jobs, and passes null.</param>
     public async Task HandleAsync(byte[] job, Confirmable? message)
     {
         if (_gate is { } gate)

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace HyperToken.Benchmarks.Groups;
 
-/// <summary>Steers the processes of one system: a publisher and the members of a group.</summary>
+/// <summary>Controls the processes of one system: a publisher and the members of a group.</summary>
 internal sealed class Team(MemberKind kind, int port, int calls) : IDisposable
 {
     public const int Members = 4;
@@ -39,7 +39,7 @@ internal sealed class Team(MemberKind kind, int port, int calls) : IDisposable
         return await CollectAsync(began);
     }
 
-    /// <summary>Ends all processes at once, or the last ones would log the loss of the first.</summary>
+    /// <summary>Kills all processes at once. Otherwise the last ones would log the loss of the first.</summary>
     public void Dispose() =>
         Task.WaitAll(_members.Append(_publisher).Select(child => Task.Factory.StartNew(child.Dispose, TaskCreationOptions.LongRunning)));
 

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace HyperToken.Benchmarks.Large;
 
-/// <summary>What the verb <c>large</c> was asked for.</summary>
+/// <summary>The options of the verb <c>large</c>.</summary>
 internal sealed record LargeOptions
 {
     public const string Usage = "large [--peers 50] [--messages 100] [--bytes 1000000] [--at-once 1] [--keep MIB]";
@@ -10,19 +10,19 @@ internal sealed record LargeOptions
     /// <summary>Peers of the network. Each accepts 64 connections from this machine.</summary>
     public int Peers { get; private init; } = 50;
 
-    /// <summary>Messages in all.</summary>
+    /// <summary>The total number of messages.</summary>
     public int Messages { get; private init; } = 100;
 
     /// <summary>Bytes of a message.</summary>
     public int Bytes { get; private init; } = 1_000_000;
 
-    /// <summary>Messages under way at the same time.</summary>
+    /// <summary>Messages in flight at the same time.</summary>
     public int AtOnce { get; private init; } = 1;
 
     /// <summary>MiB that each peer may keep for repair. With the default of 64 the memory would grow for most of the run.</summary>
     public int Keep { get; private init; } = 8;
 
-    /// <summary>Reads the command line; null when it is wrong.</summary>
+    /// <summary>Parses the command line. Returns null if it is invalid.</summary>
     public static LargeOptions? Read(ReadOnlySpan<string> args)
     {
         if (args is [])

@@ -2,13 +2,13 @@ using System.Globalization;
 
 namespace HyperToken.Benchmarks.Large;
 
-/// <summary>What became of the messages.</summary>
-/// <param name="Delivered">Times that a message came to a peer unchanged.</param>
-/// <param name="Lost">Times that it never did.</param>
-/// <param name="Twice">Times that it came again.</param>
-/// <param name="Damaged">Deliveries of something that nobody has published.</param>
-/// <param name="Delays">How long the deliveries took, in ms, the shortest first.</param>
-/// <param name="LastDelays">How long each message took to its last peer, in ms, the shortest first.</param>
+/// <summary>The delivery statistics of a run with large messages.</summary>
+/// <param name="Delivered">The number of intact deliveries.</param>
+/// <param name="Lost">The number of missing deliveries.</param>
+/// <param name="Twice">The number of duplicate deliveries.</param>
+/// <param name="Damaged">The number of deliveries that match no published message.</param>
+/// <param name="Delays">The latency of each delivery in ms, in ascending order.</param>
+/// <param name="LastDelays">The latency of each message to its last peer in ms, in ascending order.</param>
 internal sealed record LargeResult(int Delivered, int Lost, int Twice, int Damaged, IReadOnlyList<double> Delays, IReadOnlyList<double> LastDelays)
 {
     public bool IsFlawless => this is { Lost: 0, Twice: 0, Damaged: 0 };

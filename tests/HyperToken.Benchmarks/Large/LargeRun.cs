@@ -9,14 +9,14 @@ namespace HyperToken.Benchmarks.Large;
 
 /// <summary>
 /// Sends large messages between peers that share nothing but the machine: each has its own actor system and key, and is linked to others by
-/// WebSocket. Everybody has to get every message once and unchanged, and memory must not grow with their number.
+/// WebSocket. Every peer must receive every message once and unchanged, and memory must not grow with the number of messages.
 /// </summary>
 internal static class LargeRun
 {
     private const int MaxFrameKiB = 64;
     private static readonly string[] Moments = ["before the first message", "after a third of them", "after two thirds", "at the end"];
 
-    /// <summary>Repair compares for that long who has what. So a second copy would come within this time.</summary>
+    /// <summary>Repair exchanges digests for this long, so any duplicate would arrive within this time.</summary>
     private static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(12);
 
     public static async Task<int> RunAsync(string[] args)
@@ -27,7 +27,7 @@ internal static class LargeRun
             return 2;
         }
 
-        // A longer frame costs its sender the link, and is counted.
+        // A longer frame closes the sender's link, and is counted.
         await using var network = new HyperTokenNetwork($"hypertoken {{ max-frame = {MaxFrameKiB} KiB, broadcast.repair.max-bytes = {options.Keep} MiB }}");
         var traffic = new LargeTraffic(network, options);
         await traffic.StartAsync();

@@ -15,7 +15,7 @@ internal sealed class LargeTraffic(HyperTokenNetwork network, LargeOptions optio
 
     public IEnumerable<Message> Messages => _sent.Values.Select(sent => sent.Message);
 
-    /// <summary>Deliveries of something that nobody has published.</summary>
+    /// <summary>The number of deliveries that match no published message.</summary>
     public int Damaged => Volatile.Read(ref _damaged);
 
     /// <summary>Starts the peers.</summary>

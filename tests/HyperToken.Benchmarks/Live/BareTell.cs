@@ -3,10 +3,13 @@ using Akka.Actor;
 
 namespace HyperToken.Benchmarks.Live;
 
-/// <summary>What Akka.NET alone could do: the same number of messages under way, each told to the same number of actors that only count.</summary>
+/// <summary>
+/// The baseline of plain Akka.NET: the same number of messages in flight, each sent with Tell to the same number of actors, which only
+/// count them.
+/// </summary>
 internal static class BareTell
 {
-    /// <summary>Deliveries a second.</summary>
+    /// <summary>Returns the deliveries per second.</summary>
     public static async Task<double> MeasureAsync(ActorSystem system, int receivers, int window, TimeSpan span)
     {
         var props = Props.Create<Counter>().WithDispatcher(Configuration.HyperTokenSettings.Dispatcher);

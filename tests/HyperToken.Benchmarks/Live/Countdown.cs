@@ -1,15 +1,13 @@
 namespace HyperToken.Benchmarks.Live;
 
-/// <summary>Ends a task once something has happened so many times, wherever it happens.</summary>
+/// <summary>Completes a task after a given number of signals from any thread.</summary>
 internal sealed class Countdown(int count)
 {
     private readonly TaskCompletionSource _reached = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _left = count;
 
-    /// <summary>Ends with the last signal.</summary>
     public Task Reached => _reached.Task;
 
-    /// <summary>It happened once more.</summary>
     public void Signal()
     {
         if (Interlocked.Decrement(ref _left) == 0)

@@ -4,7 +4,7 @@ using HyperToken.Peers;
 
 namespace HyperToken.Benchmarks.Live;
 
-/// <summary>Counts deliveries of all peers, message by message. A message carries its place on the board in its payload.</summary>
+/// <summary>Counts the deliveries of each message across all peers. A message carries the index of its slot in its payload.</summary>
 internal sealed class DeliveryBoard(int places, int receivers) : IPeerObserver
 {
     private readonly Place[] _places = [.. Enumerable.Range(0, places).Select(_ => new Place())];
@@ -17,7 +17,7 @@ internal sealed class DeliveryBoard(int places, int receivers) : IPeerObserver
     /// <summary>Payload frames received so far, copies included.</summary>
     public long Payloads => Volatile.Read(ref _payloads);
 
-    /// <summary>Prepares a message in a place: the task ends when every receiver has it.</summary>
+    /// <summary>Assigns a message to a slot. The task completes when every receiver has the message.</summary>
     public Task Expect(int place, Span<byte> payload)
     {
         var turn = _places[place].Begin(receivers);
@@ -43,7 +43,7 @@ internal sealed class DeliveryBoard(int places, int receivers) : IPeerObserver
     {
     }
 
-    /// <summary>One message under way.</summary>
+    /// <summary>One message in flight.</summary>
     private sealed class Place
     {
         private TaskCompletionSource _complete = new();
@@ -59,7 +59,7 @@ internal sealed class DeliveryBoard(int places, int receivers) : IPeerObserver
 
         public void Delivered(int number)
         {
-            // One that comes after its message was given up does not count for the next.
+            // A delivery that arrives after its message timed out must not count for the next message.
             if (Volatile.Read(ref _number) == number && Interlocked.Decrement(ref _missing) == 0)
                 _complete.TrySetResult();
         }

@@ -6,7 +6,7 @@ using HyperToken.Peers;
 
 namespace HyperToken.Benchmarks.Live;
 
-/// <summary>Peers of one process that have joined.</summary>
+/// <summary>A network of live peers in one process.</summary>
 internal sealed class LiveNetwork : IAsyncDisposable
 {
     private const int JoinsAtOnce = 32;
@@ -22,9 +22,9 @@ internal sealed class LiveNetwork : IAsyncDisposable
     public HyperTokenPeer[] Peers { get; }
 
     /// <summary>Starts the peers; each but the first joins through one that has joined before it.</summary>
-    /// <param name="count">How many.</param>
+    /// <param name="count">The number of peers.</param>
     /// <param name="hocon">Their settings.</param>
-    /// <param name="observer">Sees what they send and deliver.</param>
+    /// <param name="observer">Observes the messages that the peers send and deliver.</param>
     public static async Task<LiveNetwork> StartAsync(int count, string hocon, IPeerObserver observer)
     {
         var config = ConfigurationFactory.ParseString(hocon).WithFallback(ConfigurationFactory.ParseString("""

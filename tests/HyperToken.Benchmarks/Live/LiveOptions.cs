@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace HyperToken.Benchmarks.Live;
 
-/// <summary>What the verb <c>live</c> was asked for.</summary>
+/// <summary>The options of the verb <c>live</c>.</summary>
 internal sealed record LiveOptions
 {
     public const string Usage =
@@ -11,28 +11,28 @@ internal sealed record LiveOptions
     /// <summary>Peers in the process.</summary>
     public int Peers { get; private init; } = 1000;
 
-    /// <summary>What carries the frames between them.</summary>
+    /// <summary>The kind of link between the peers: direct or pipe.</summary>
     public string Links { get; private init; } = "direct";
 
-    /// <summary>How long is measured.</summary>
+    /// <summary>The duration of the measurement.</summary>
     public int Seconds { get; private init; } = 30;
 
-    /// <summary>How long messages flow before that.</summary>
+    /// <summary>The duration of the warm-up, in seconds.</summary>
     public int WarmUp { get; private init; } = 5;
 
     /// <summary>Bytes of a payload.</summary>
     public int Bytes { get; private init; } = 256;
 
-    /// <summary>Messages under way at once.</summary>
+    /// <summary>Messages in flight at once.</summary>
     public int Window { get; private init; } = 16;
 
-    /// <summary>More settings, which win.</summary>
+    /// <summary>Additional settings, which take precedence.</summary>
     public string Hocon { get; private init; } = "";
 
     /// <summary>Whether the result is one line of JSON.</summary>
     public bool Json { get; private init; }
 
-    /// <summary>Reads the command line; null when it is wrong.</summary>
+    /// <summary>Parses the command line. Returns null if it is invalid.</summary>
     public static LiveOptions? Read(ReadOnlySpan<string> args)
     {
         var options = new LiveOptions();

@@ -1,25 +1,25 @@
 namespace HyperToken.Benchmarks.Live;
 
-/// <summary>What a live run has shown.</summary>
+/// <summary>The results of a live run.</summary>
 /// <param name="Engine">Akka.NET with its version.</param>
 /// <param name="Peers">Peers in the process.</param>
 /// <param name="Links">direct or pipe.</param>
 /// <param name="Bytes">Bytes of a payload.</param>
-/// <param name="Window">Messages under way at once.</param>
-/// <param name="Seconds">How long was measured.</param>
+/// <param name="Window">Messages in flight at once.</param>
+/// <param name="Seconds">The duration of the measurement.</param>
 /// <param name="Messages">Messages published in that time.</param>
 /// <param name="Deliveries">Times a message was handed to an application in that time.</param>
-/// <param name="DeliveriesPerSecond">The same, a second.</param>
-/// <param name="LowestPerSecond">The same in the worst second.</param>
-/// <param name="DeliveryRate">Deliveries ÷ those expected of all messages of the run, warm-up included, once all had ended.</param>
+/// <param name="DeliveriesPerSecond">The average delivery rate.</param>
+/// <param name="LowestPerSecond">The delivery rate in the worst second.</param>
+/// <param name="DeliveryRate">Actual ÷ expected deliveries at the end of the run, including the warm-up.</param>
 /// <param name="CopiesPerPeer">Payload frames received ÷ deliveries.</param>
 /// <param name="Dropped">Payload frames that links dropped.</param>
 /// <param name="LiveMiBBefore">Live bytes on the heap after a full collection, when measuring began, in MiB.</param>
-/// <param name="LiveMiBAfter">The same when all messages had ended.</param>
+/// <param name="LiveMiBAfter">Live bytes on the heap after the last message, in MiB.</param>
 /// <param name="AllocatedBytesPerDelivery">Bytes allocated while measuring ÷ deliveries.</param>
 /// <param name="CpuMicrosPerDelivery">Processor time while measuring ÷ deliveries, in microseconds; does not depend on what else the machine does.</param>
 /// <param name="PeakWorkingSetMiB">The largest working set while measuring.</param>
-/// <param name="GcPauseSeconds">Time the process stood still to collect garbage while measuring.</param>
+/// <param name="GcPauseSeconds">The total garbage collection pause time while measuring.</param>
 /// <param name="TellsPerSecond">Akka.NET's bare fan-out.</param>
 /// <param name="RatioToTell">DeliveriesPerSecond ÷ TellsPerSecond.</param>
 internal sealed record LiveResult(
@@ -45,7 +45,6 @@ internal sealed record LiveResult(
     double TellsPerSecond,
     double RatioToTell)
 {
-    /// <summary>As a table.</summary>
     public string ToTable() => FormattableString.Invariant($"""
         | engine | peers | links | bytes | under way | seconds | deliveries/s | worst second | delivered | copies | dropped | live MiB before, after | bytes allocated/delivery | CPU µs/delivery | GC pause s | bare Tell/s | ratio |
         | --- | --: | --- | --: | --: | --: | --: | --: | --: | --: | --: | --: | --: | --: | --: | --: | --: |

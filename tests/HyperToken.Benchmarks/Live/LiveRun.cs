@@ -5,7 +5,7 @@ using Akka.Actor;
 
 namespace HyperToken.Benchmarks.Live;
 
-/// <summary>Measures a whole network in this process: so many messages under way at any time, each from a random peer, for so long.</summary>
+/// <summary>Measures a whole network in this process. Keeps a fixed number of messages in flight, each from a random peer.</summary>
 internal static class LiveRun
 {
     private static readonly TimeSpan GiveUp = TimeSpan.FromSeconds(30);
@@ -56,7 +56,7 @@ internal static class LiveRun
             tells, delivered / seconds / tells);
     }
 
-    /// <summary>The least delivered in one second, and the largest working set.</summary>
+    /// <summary>Returns the lowest delivery rate of any second, and the largest working set.</summary>
     private static async Task<(double Lowest, double PeakMiB)> WatchAsync(DeliveryBoard board, int seconds)
     {
         var (lowest, peak) = (double.MaxValue, 0L);
@@ -76,7 +76,7 @@ internal static class LiveRun
 
     private static double Live() => GC.GetTotalMemory(forceFullCollection: true) / 1048576.0;
 
-    /// <summary>Keeps a number of messages under way.</summary>
+    /// <summary>Keeps a number of messages in flight.</summary>
     private sealed class Publishers(HyperTokenPeer[] peers, DeliveryBoard board, LiveOptions options)
     {
         private readonly CancellationTokenSource _stop = new();

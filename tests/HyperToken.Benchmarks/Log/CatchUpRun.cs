@@ -6,8 +6,8 @@ using HyperToken.Benchmarks.Cluster;
 namespace HyperToken.Benchmarks.Log;
 
 /// <summary>
-/// A node comes back to a million messages, which the publisher has in its file. It runs in a process of its own, to show its memory.
-/// Meanwhile the publisher sends 200 messages a second to a third node.
+/// Measures how a restarted node catches up on a backlog of a million messages from the publisher's log file. The node runs in its own
+/// process, so that its memory can be measured. Meanwhile the publisher sends 200 messages a second to a third node.
 /// </summary>
 internal static class CatchUpRun
 {
@@ -34,7 +34,7 @@ internal static class CatchUpRun
         }
     }
 
-    /// <summary>One life of the node: it subscribes, reads so many messages, and stops.</summary>
+    /// <summary>Runs the node once: it subscribes, reads the expected number of messages, and stops.</summary>
     public static async Task<int> ReturnAsync(string seed, int expected)
     {
         await using var node = await LogNode.StartAsync(Address.Parse(seed), "node-name = returning");

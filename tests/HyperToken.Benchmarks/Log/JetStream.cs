@@ -7,7 +7,9 @@ using NATS.Client.JetStream.Models;
 
 namespace HyperToken.Benchmarks.Log;
 
-/// <summary>Servers of NATS with a stream in files, and durable consumers that acknowledge each message. All else has its default.</summary>
+/// <summary>
+/// NATS servers with a file-backed stream, and durable consumers that acknowledge each message. All other settings are defaults.
+/// </summary>
 internal sealed class JetStream : IDurableSystem
 {
     private const string Name = "orders";
@@ -50,7 +52,7 @@ internal sealed class JetStream : IDurableSystem
         }
     }
 
-    /// <summary>Servers answer only when they have elected a leader.</summary>
+    /// <summary>Retries a call, because the servers respond only after they have elected a leader.</summary>
     private static async Task<T> WhenReadyAsync<T>(Func<ValueTask<T>> call)
     {
         for (var attempts = 30; ; attempts--)
@@ -66,7 +68,7 @@ internal sealed class JetStream : IDurableSystem
         }
     }
 
-    /// <summary>Returns the ports for clients. The servers reach each other at the next one.</summary>
+    /// <summary>Returns the client ports. Each server uses the next higher port for cluster traffic.</summary>
     private int[] StartServers(string program, string folder, int count)
     {
         int[] ports = [.. Enumerable.Range(0, count).Select(_ => Ports.FreeInARow(2))];

@@ -26,7 +26,7 @@ internal sealed class LogCluster(LogNode[] nodes) : IDurableSystem
     public async ValueTask DisposeAsync() => await Task.WhenAll(nodes.Select(node => node.DisposeAsync().AsTask()));
 }
 
-/// <summary>A node of a cluster with default settings, but for those of its log.</summary>
+/// <summary>A cluster node with default settings, except for its log.</summary>
 internal sealed class LogNode(ActorSystem system, HyperTokenTopics topics) : IAsyncDisposable
 {
     public const string Topic = "orders";

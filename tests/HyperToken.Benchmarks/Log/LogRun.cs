@@ -79,12 +79,12 @@ internal static class LogRun
     private sealed record Figures(double PerSecond, double Cpu);
 }
 
-/// <summary>A system whose subscribers go on where they were.</summary>
+/// <summary>A messaging system with durable subscriptions.</summary>
 internal interface IDurableSystem : IAsyncDisposable
 {
-    /// <summary>The CPU time that it has used outside this process.</summary>
+    /// <summary>The CPU time that the system has used outside this process.</summary>
     TimeSpan OtherCpuTime { get; }
 
-    /// <summary>Ends when the system has accepted the message.</summary>
+    /// <summary>Completes when the system has accepted the message.</summary>
     Task PublishAsync(byte[] message);
 }

@@ -5,8 +5,8 @@ using HyperToken.Benchmarks.CutOff;
 namespace HyperToken.Benchmarks.Overload;
 
 /// <summary>Nodes of one network that all publish at once.</summary>
-/// <param name="network">Not started yet; disposed with the crowd.</param>
-/// <param name="nodes">How many.</param>
+/// <param name="network">A network that has not started yet. This object disposes it.</param>
+/// <param name="nodes">The number of nodes.</param>
 internal sealed class Crowd(INetwork network, int nodes) : IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
@@ -22,7 +22,7 @@ internal sealed class Crowd(INetwork network, int nodes) : IAsyncDisposable
             await network.AddNodeAsync(WirePorts.Direct(), bytes => Hear(self, bytes));
         }
 
-        // Subscriptions to DistributedPubSub take some seconds to spread, and it loses what is published before.
+        // DistributedPubSub needs some seconds to gossip subscriptions, and loses the messages that are published meanwhile.
         var began = Stopwatch.GetTimestamp();
         while ((await PublishAsync("greeting", calls: 1, messages: 1, TimeSpan.FromSeconds(1))).Missing > 0)
         {
@@ -31,7 +31,7 @@ internal sealed class Crowd(INetwork network, int nodes) : IAsyncDisposable
         }
     }
 
-    /// <summary>Every node publishes so many messages, with so many calls open at once.</summary>
+    /// <summary>Publishes the given number of messages from every node, with the given number of concurrent calls.</summary>
     public Task<OverloadResult> PublishAsync(string name, int calls, int messages) => PublishAsync(name, calls, messages, Patience);
 
     public ValueTask DisposeAsync() => network.DisposeAsync();
@@ -70,7 +70,7 @@ internal sealed class Crowd(INetwork network, int nodes) : IAsyncDisposable
 
     private void Hear(int node, byte[] bytes)
     {
-        // DistributedPubSub brings a message to its own publisher too.
+        // DistributedPubSub also delivers a message to its own publisher.
         if (!_messages.TryGetValue(Message.NumberOf(bytes), out var message) || message.Speaker == node)
             return;
 
@@ -79,11 +79,11 @@ internal sealed class Crowd(INetwork network, int nodes) : IAsyncDisposable
     }
 }
 
-/// <summary>The deliveries of one round: how many came, how fast, and how many did not.</summary>
+/// <summary>The delivery statistics of one round.</summary>
 /// <param name="Name">The network and its load.</param>
-/// <param name="DeliveriesPerSecond">From the first call until everybody had everything.</param>
-/// <param name="MedianMs">How long half of the deliveries took at most, from the call to publish.</param>
-/// <param name="SlowestMs">How long the slowest took.</param>
-/// <param name="Missing">Deliveries that never came.</param>
-/// <param name="Twice">Deliveries that came again.</param>
+/// <param name="DeliveriesPerSecond">The throughput from the first call to the last delivery.</param>
+/// <param name="MedianMs">The median latency, measured from the publish call.</param>
+/// <param name="SlowestMs">The maximum latency.</param>
+/// <param name="Missing">The number of missing deliveries.</param>
+/// <param name="Twice">The number of duplicate deliveries.</param>
 internal sealed record OverloadResult(string Name, double DeliveriesPerSecond, double MedianMs, double SlowestMs, int Missing, int Twice);

@@ -13,16 +13,16 @@ internal sealed record OverloadOptions
     /// <summary>Messages that each node publishes in one round.</summary>
     public int Messages { get; private init; } = 2000;
 
-    /// <summary>Rounds, each with every load once.</summary>
+    /// <summary>The number of rounds. Each round measures every load once.</summary>
     public int Rounds { get; private init; } = 3;
 
-    /// <summary>The loads: how many calls to publish each node has open at once.</summary>
+    /// <summary>The loads, each as the number of concurrent publish calls per node.</summary>
     public IReadOnlyList<int> Calls { get; private init; } = [1, 4, 256];
 
     /// <summary>Whether the result is one line of JSON.</summary>
     public bool Json { get; private init; }
 
-    /// <summary>Reads the command line; null when it is wrong.</summary>
+    /// <summary>Parses the command line. Returns null if it is invalid.</summary>
     public static OverloadOptions? Read(ReadOnlySpan<string> args)
     {
         if (args is [])

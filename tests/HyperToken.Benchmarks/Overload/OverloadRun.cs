@@ -6,8 +6,8 @@ using HyperToken.Benchmarks.CutOff;
 namespace HyperToken.Benchmarks.Overload;
 
 /// <summary>
-/// All nodes publish as fast as they are let, and then again with few calls open at once. Overload has to slow the publishers down. It must
-/// neither lose anything nor cost throughput. Akka.NET's DistributedPubSub publishes the same beside it.
+/// All nodes publish as fast as back-pressure allows, with few and with many concurrent calls. Overload must slow the publishers down
+/// without losing messages or reducing throughput. Akka.NET's DistributedPubSub gets the same load for comparison.
 /// </summary>
 internal static class OverloadRun
 {
@@ -29,7 +29,7 @@ internal static class OverloadRun
             foreach (var calls in options.Calls)
                 await AddAsync($"HyperToken, {calls}", hyperToken, calls);
 
-            // It takes every message at once, so the number of calls makes no difference.
+            // DistributedPubSub has no back-pressure, so the number of concurrent calls makes no difference.
             await AddAsync("DistributedPubSub", pubSub, calls: 1);
         }
 

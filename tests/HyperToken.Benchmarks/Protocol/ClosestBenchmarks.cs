@@ -5,7 +5,7 @@ using HyperToken.Overlay.Kademlia;
 
 namespace HyperToken.Benchmarks.Protocol;
 
-/// <summary>The 20 contacts of a table that are closest to an id: the question of every lookup and every FIND_NODE.</summary>
+/// <summary>Measures finding the 20 contacts closest to an id, which every lookup and every FIND_NODE request needs.</summary>
 public class ClosestBenchmarks
 {
     private const int Count = 256;
@@ -13,11 +13,11 @@ public class ClosestBenchmarks
     private PeerId[] _targets = [];
     private NeighbourSnapshot _snapshot = NeighbourSnapshot.Empty(Samples.Self, 20);
 
-    /// <summary>Size and build of the table.</summary>
+    /// <summary>The size and shape of the table.</summary>
     [ParamsAllValues]
     public TableShape Table { get; set; }
 
-    /// <summary>Where the ids looked for lie.</summary>
+    /// <summary>The location of the target ids.</summary>
     [ParamsAllValues]
     public TargetKind Target { get; set; }
 
@@ -32,7 +32,7 @@ public class ClosestBenchmarks
             : Enumerable.Range(0, Count).Select(_ => Distance.InBucket(PeerId.Bits - 64, 0, 0, random).From(Samples.Self)).ToArray();
     }
 
-    /// <summary>Into a span of the caller's.</summary>
+    /// <summary>Writes the contacts into the caller's span.</summary>
     [Benchmark(OperationsPerInvoke = Count)]
     public int Closest20IntoSpan()
     {
@@ -43,7 +43,7 @@ public class ClosestBenchmarks
         return found;
     }
 
-    /// <summary>Into a new array, which is the one thing allocated.</summary>
+    /// <summary>Returns the contacts in a new array, which is the only allocation.</summary>
     [Benchmark(OperationsPerInvoke = Count)]
     public int Closest20InNewArray()
     {

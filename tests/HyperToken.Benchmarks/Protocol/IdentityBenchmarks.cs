@@ -20,7 +20,7 @@ public class IdentityBenchmarks
         return sum;
     }
 
-    /// <summary>Which of two ids is closer to a third.</summary>
+    /// <summary>Decides which of two ids is closer to a third.</summary>
     [Benchmark(OperationsPerInvoke = Count)]
     public int CompareDistance()
     {

@@ -15,7 +15,7 @@ internal static class Samples
         return Enumerable.Range(0, count).Select(_ => PeerId.Random(random)).ToArray();
     }
 
-    /// <summary>Exactly the contacts that a table of the given shape takes in.</summary>
+    /// <summary>Returns exactly the contacts that a table of the given shape accepts.</summary>
     public static Contact[] Contacts(TableShape shape)
     {
         var random = new RandomSource(3);

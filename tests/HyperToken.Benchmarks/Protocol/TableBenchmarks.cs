@@ -13,7 +13,7 @@ public class TableBenchmarks
     private RoutingTable _table = new(Samples.Self, new KademliaSettings());
     private int _next;
 
-    /// <summary>Size and build of the table.</summary>
+    /// <summary>The size and shape of the table.</summary>
     [ParamsAllValues]
     public TableShape Table { get; set; }
 
@@ -25,11 +25,11 @@ public class TableBenchmarks
         _table = Samples.Table(Table, _contacts);
     }
 
-    /// <summary>From empty to full, per table.</summary>
+    /// <summary>Fills an empty table.</summary>
     [Benchmark]
     public RoutingTable Build() => Samples.Table(Table, _contacts);
 
-    /// <summary>A known contact heard of again.</summary>
+    /// <summary>Refreshes a known contact.</summary>
     [Benchmark(OperationsPerInvoke = Count)]
     public int SeenAgain()
     {
@@ -40,7 +40,7 @@ public class TableBenchmarks
         return outcomes;
     }
 
-    /// <summary>One entry changes, and the table is published anew: the changed bucket is copied, the others are shared.</summary>
+    /// <summary>Changes one entry and takes a snapshot, which copies the changed bucket and shares the other buckets.</summary>
     [Benchmark(OperationsPerInvoke = Count)]
     public int ChangeAndSnapshot()
     {

@@ -1,11 +1,11 @@
 namespace HyperToken.Benchmarks.Protocol;
 
-/// <summary>Where the ids looked for lie.</summary>
+/// <summary>The location of the target ids.</summary>
 public enum TargetKind
 {
-    /// <summary>Anywhere in the space, as a stranger's lookup.</summary>
+    /// <summary>Anywhere in the id space, as in a lookup by a distant peer.</summary>
     Random,
 
-    /// <summary>Close to the table's owner, as in a lookup that is about to end: every bucket is looked into.</summary>
+    /// <summary>Close to the table's owner, as at the end of a lookup. Every bucket has to be searched.</summary>
     NearSelf,
 }

@@ -6,7 +6,7 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Benchmarks.Protocol;
 
-/// <summary>Frames and envelopes to bytes and back; the payload has 256 bytes.</summary>
+/// <summary>Measures encoding and decoding of frames and envelopes, with a payload of 256 bytes.</summary>
 public class WireBenchmarks
 {
     private readonly EnvelopeBody _body;
@@ -25,11 +25,11 @@ public class WireBenchmarks
         _replyBytes = AsRead(FrameCodec.Encode(_reply));
     }
 
-    /// <summary>A broadcast frame on its next hop: a new header, the envelope untouched.</summary>
+    /// <summary>Encodes a broadcast frame for its next hop, with a new header and the unchanged envelope.</summary>
     [Benchmark]
     public EncodedFrame HopHeaderEncode() => FrameCodec.Encode(_broadcast);
 
-    /// <summary>A broadcast frame taken off a link, the envelope unread.</summary>
+    /// <summary>Decodes a broadcast frame without opening its envelope.</summary>
     [Benchmark]
     public Frame? HopHeaderDecode() => Decode(_broadcastBytes);
 
@@ -45,11 +45,11 @@ public class WireBenchmarks
     [Benchmark]
     public MessageId MessageIdOf() => _body.Id;
 
-    /// <summary>An answer with 20 contacts, to bytes.</summary>
+    /// <summary>Encodes a response with 20 contacts.</summary>
     [Benchmark]
     public EncodedFrame FindNodeReplyEncode() => FrameCodec.Encode(_reply);
 
-    /// <summary>An answer with 20 contacts, from bytes.</summary>
+    /// <summary>Decodes a response with 20 contacts.</summary>
     [Benchmark]
     public Frame? FindNodeReplyDecode() => Decode(_replyBytes);
 
@@ -58,6 +58,6 @@ public class WireBenchmarks
             ? frame
             : throw new InvalidOperationException("The bytes to decode are no frame.");
 
-    /// <summary>As a stream delivers it: in one piece.</summary>
+    /// <summary>Returns the frame in one contiguous buffer, as a stream delivers it.</summary>
     private static EncodedFrame AsRead(in EncodedFrame frame) => new((byte[])[.. frame.Head.Span, .. frame.Tail.Span], default);
 }

@@ -8,7 +8,7 @@ using Membership = Akka.Cluster.Cluster;
 
 namespace HyperToken.Benchmarks.Publishing;
 
-/// <summary>A node of an Akka cluster, which publishes and subscribes in the way of one contender.</summary>
+/// <summary>A node of an Akka cluster that publishes and subscribes through one of the measured systems.</summary>
 internal sealed class AkkaNode(Contender contender, string hocon)
 {
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(50);

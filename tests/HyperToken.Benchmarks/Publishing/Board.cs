@@ -3,8 +3,8 @@ using System.IO.MemoryMappedFiles;
 namespace HyperToken.Benchmarks.Publishing;
 
 /// <summary>
-/// Memory that the nodes of one system share, where subscribers count what they get. It gives every system the same flow control, and
-/// costs none of them a message.
+/// Shared memory in which the subscribers of one system count the messages that they receive. It gives every system the same flow control
+/// without additional messages.
 /// </summary>
 internal sealed class Board : IDisposable
 {
@@ -24,7 +24,7 @@ internal sealed class Board : IDisposable
 
     public int Nodes { get; }
 
-    /// <summary>Returns the path of an empty board. The caller deletes the file.</summary>
+    /// <summary>Creates a file of zeroed counters and returns its path. The caller deletes the file.</summary>
     public static string CreateFile(int nodes)
     {
         var path = Path.GetTempFileName();

@@ -1,6 +1,6 @@
 namespace HyperToken.Benchmarks.Publishing;
 
-/// <summary>One way to publish. Unless it says otherwise, one caller on the first node awaits each call.</summary>
+/// <summary>A publishing workload. By default, one caller on the first node awaits each call.</summary>
 /// <param name="Name">Its name on the command line.</param>
 /// <param name="Title">The heading of its rows.</param>
 internal sealed record Case(string Name, string Title)
@@ -33,14 +33,14 @@ internal sealed record Case(string Name, string Title)
 
     public bool AllPublish { get; private init; }
 
-    /// <summary>A fixed rate, at which delays are measured. Null stands for as fast as possible.</summary>
+    /// <summary>A fixed rate at which latency is measured, or null to publish as fast as possible.</summary>
     public int? PerSecond { get; private init; }
 
     public bool FollowsQuiet { get; private init; }
 
     public bool FollowsBusy { get; private init; }
 
-    /// <summary>Not every system carries such a case, so it must not run before the peaks of memory are read.</summary>
+    /// <summary>Whether the case runs after peak memory has been read. This is necessary if not every system supports the case.</summary>
     public bool ComesLast { get; private init; }
 
     public static Case? Named(string name) => All.FirstOrDefault(load => load.Name == name);

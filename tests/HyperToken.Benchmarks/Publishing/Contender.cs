@@ -3,7 +3,7 @@ namespace HyperToken.Benchmarks.Publishing;
 /// <summary>A system that is measured.</summary>
 /// <param name="Name">Its name on the command line.</param>
 /// <param name="Title">The heading of its column.</param>
-/// <param name="Rival">The system that its figures are divided by.</param>
+/// <param name="Rival">The baseline: the system that this one's figures are divided by.</param>
 internal sealed record Contender(string Name, string Title, Contender? Rival = null)
 {
     public static readonly Contender PubSub = new("pubsub", "DistributedPubSub");
@@ -22,6 +22,8 @@ internal sealed record Contender(string Name, string Title, Contender? Rival = n
 
     public static Contender? Named(string name) => All.FirstOrDefault(contender => contender.Name == name);
 
-    /// <summary>DistributedPubSub drops what exceeds a frame, and a broadcast has no serializer.</summary>
+    /// <summary>
+    /// Whether the system supports a case. DistributedPubSub drops messages that exceed a frame, and a broadcast has no serializer.
+    /// </summary>
     public bool Carries(Case load) => load.IsRecord ? this != Broadcast : this != PubSub || load.Bytes < FrameOfAkkaRemote;
 }

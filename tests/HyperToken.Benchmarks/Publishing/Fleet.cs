@@ -8,7 +8,7 @@ internal sealed class Fleet(Contender contender, PublishOptions options) : IDisp
     private static readonly TimeSpan QuietPeriod = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan BusyPeriod = TimeSpan.FromSeconds(0.5);
 
-    /// <summary>This program turns the concurrent collector off for its other benchmarks. A service has it on.</summary>
+    /// <summary>Turns the concurrent GC on, as in a typical service. This program turns it off for its other benchmarks.</summary>
     public static readonly Dictionary<string, string> RuntimeDefaults = new() { ["DOTNET_gcConcurrent"] = "1" };
 
     private readonly string _boardFile = Board.CreateFile(options.Nodes);
@@ -19,7 +19,7 @@ internal sealed class Fleet(Contender contender, PublishOptions options) : IDisp
 
     public Contender Contender => contender;
 
-    /// <summary>A sentence for each time that messages were missing or came twice, also in the warm-up.</summary>
+    /// <summary>One description for each measurement with missing or duplicate messages, including the warm-up.</summary>
     public IReadOnlyList<string> Faults => _faults;
 
     public string ProcessIds =>
@@ -46,7 +46,7 @@ internal sealed class Fleet(Contender contender, PublishOptions options) : IDisp
 
     public async Task<Figures> MeasureAsync(Case load, TimeSpan time)
     {
-        // The turns of the other systems count as quiet.
+        // The time in which other systems were measured counts towards the quiet period.
         if (load.FollowsQuiet && QuietPeriod - Stopwatch.GetElapsedTime(_quietSince) is { Ticks: > 0 } rest)
             await Task.Delay(rest);
         if (load.FollowsBusy)
@@ -55,7 +55,7 @@ internal sealed class Fleet(Contender contender, PublishOptions options) : IDisp
         return await RunAsync(load, time);
     }
 
-    /// <summary>Measures without the period that the case follows.</summary>
+    /// <summary>Measures a case without its preceding quiet or busy period.</summary>
     public async Task<Figures> RunAsync(Case load, TimeSpan time)
     {
         var before = await AskAllAsync<Used>("used");
@@ -79,7 +79,7 @@ internal sealed class Fleet(Contender contender, PublishOptions options) : IDisp
 
     public void Dispose()
     {
-        // All at once, or the last ones would log that they have lost the first.
+        // Kill all nodes at once. Otherwise the last ones would log the loss of the first.
         _nodes.ForEach(node => node.Kill());
         _nodes.ForEach(node => node.Dispose());
         _server?.Dispose();

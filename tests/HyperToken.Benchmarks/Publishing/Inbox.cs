@@ -5,8 +5,9 @@ using System.Diagnostics;
 namespace HyperToken.Benchmarks.Publishing;
 
 /// <summary>
-/// What one node gets from one other. Each node publishes to a topic of its own, to which all others subscribe, so every delivery has
-/// crossed a connection. The first eight bytes of a message are zero, <see cref="Greeting"/>, or the time at which it was published.
+/// Counts the messages that one node receives from one publisher. Each node publishes to its own topic, to which all other nodes subscribe,
+/// so every delivery crosses a connection. The first eight bytes of a message are zero, <see cref="Greeting"/>, or the time at which it was
+/// published.
 /// </summary>
 internal sealed class Inbox(Board board, int publisher, int subscriber)
 {

@@ -11,7 +11,7 @@ internal static partial class NatsNode
 
     public static async Task<Send> ConnectAsync(string url, string topic, IReadOnlyList<Inbox> inboxes)
     {
-        // The client drops what a subscription has no room for, so that has to hold a whole window.
+        // The client drops messages when a subscription's buffer is full, so the buffer must hold a whole window.
         var room = Math.Max(NatsOpts.Default.SubPendingChannelCapacity, 2 * Window.MaxMessages);
         var connection = new NatsConnection(new NatsOpts { Url = url, SubPendingChannelCapacity = room });
         await connection.ConnectAsync();

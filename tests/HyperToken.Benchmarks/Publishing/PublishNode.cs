@@ -4,7 +4,7 @@ using System.Runtime;
 
 namespace HyperToken.Benchmarks.Publishing;
 
-/// <summary>What a process has used since its start.</summary>
+/// <summary>The resources that a process has used since its start.</summary>
 internal sealed record Used(TimeSpan CpuTime, long Allocated);
 
 /// <summary>One process of a <see cref="Fleet"/>.</summary>
@@ -14,7 +14,7 @@ internal static class PublishNode
 
     /// <param name="contender">The system.</param>
     /// <param name="node">The number of this node, from 0.</param>
-    /// <param name="nodes">How many there are.</param>
+    /// <param name="nodes">The number of nodes.</param>
     /// <param name="boardFile">The file of their <see cref="Board"/>.</param>
     /// <param name="hocon">Further settings of an Akka node.</param>
     public static Task<int> RunAsync(Contender contender, int node, int nodes, string boardFile, string hocon) =>

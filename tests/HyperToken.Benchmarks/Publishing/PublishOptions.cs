@@ -38,7 +38,7 @@ internal sealed record PublishOptions
 
     private TimeSpan? WarmUp { get; init; }
 
-    /// <summary>Reads the command line; null when it is wrong.</summary>
+    /// <summary>Parses the command line. Returns null if it is invalid.</summary>
     public static PublishOptions? Read(ReadOnlySpan<string> args)
     {
         if (args is [])

@@ -3,12 +3,12 @@ using System.Globalization;
 namespace HyperToken.Benchmarks.Publishing;
 
 /// <summary>
-/// Publishes as services do, with each node in a process of its own, beside DistributedPubSub and NATS. The processes stay for all rounds,
-/// because a warm-up takes as long as a round.
+/// Compares publishing with DistributedPubSub and NATS, with each node in its own process, as in a real service. All rounds reuse the
+/// processes, because a warm-up takes as long as a round.
 /// </summary>
 internal sealed class PublishRun(PublishOptions options, IReadOnlyList<Fleet> fleets, Report report)
 {
-    /// <returns>1 if a message was missing or came twice.</returns>
+    /// <returns>1 if a message was missing or duplicated.</returns>
     public static async Task<int> RunAsync(string[] args)
     {
         if (PublishOptions.Read(args) is not { } options)
@@ -55,8 +55,8 @@ internal sealed class PublishRun(PublishOptions options, IReadOnlyList<Fleet> fl
     }
 
     /// <summary>
-    /// An idle Akka node takes about 4 % of a core, so only systems that are divided by each other run at the same time. Those without
-    /// a rival in this run take turns among themselves.
+    /// Groups the systems that run at the same time. An idle Akka node takes about 4 % of a core, so a group holds only a baseline and the
+    /// systems compared with it. The remaining systems form a group of their own.
     /// </summary>
     private static IEnumerable<IEnumerable<Contender>> HeatsOf(IReadOnlyList<Contender> systems)
     {

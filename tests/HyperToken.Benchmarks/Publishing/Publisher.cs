@@ -6,19 +6,21 @@ namespace HyperToken.Benchmarks.Publishing;
 /// <summary>Publishes a byte array or a <see cref="Payload.JsonOrder"/> to this node's topic.</summary>
 internal delegate ValueTask Send(object message);
 
-/// <summary>What one node has published in one measurement.</summary>
+/// <summary>The result of one publishing node in one measurement.</summary>
 /// <param name="Sent">The number of messages.</param>
-/// <param name="Received">How many each subscriber has got.</param>
+/// <param name="Received">The number of messages that each subscriber received.</param>
 /// <param name="Began">The timestamp of the first call.</param>
 /// <param name="Ended">The timestamp at which the last subscriber had everything.</param>
 internal sealed record Published(long Sent, long[] Received, long Began, long Ended);
 
-/// <summary>The callers of one node. They are the same for every system.</summary>
+/// <summary>Generates the load of one node, in the same way for every system.</summary>
 internal sealed class Publisher(Board board, int node, Send send)
 {
     private static readonly TimeSpan BetweenGreetings = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Ends when all others hear this node. Not every system says when a subscription is known everywhere.</summary>
+    /// <summary>
+    /// Publishes greetings until all other nodes have received one. Not every system reports when a subscription is known everywhere.
+    /// </summary>
     public async Task GreetAsync()
     {
         while (!board.OthersThan(node).All(other => board.IsGreeted(node, other)))
@@ -65,8 +67,8 @@ internal sealed class Publisher(Board board, int node, Send send)
     }
 
     /// <summary>
-    /// Needs a thread of its own, because timers are too coarse. It awaits no call: a slow one would put off the next messages, and so
-    /// hide their delay.
+    /// Publishes at a fixed rate. This needs its own thread, because timers are too coarse. It does not await the calls, because a slow
+    /// call would postpone the next messages and hide their latency (coordinated omission).
     /// </summary>
     private List<Task> Pace(Case load, Window window, long began, TimeSpan time)
     {

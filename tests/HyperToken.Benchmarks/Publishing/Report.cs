@@ -13,10 +13,10 @@ internal sealed class Report(IReadOnlyList<Contender> systems)
 
     public IReadOnlyList<Contender> Systems => systems;
 
-    /// <summary>Sentences that stand above the tables.</summary>
+    /// <summary>Notes that are printed above the tables.</summary>
     public List<string> Notes { get; } = [];
 
-    /// <summary>Sentences about messages that were missing or came twice.</summary>
+    /// <summary>Descriptions of missing or duplicate messages.</summary>
     public List<string> Faults { get; } = [];
 
     public IEnumerable<Table> Tables =>

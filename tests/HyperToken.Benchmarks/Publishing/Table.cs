@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace HyperToken.Benchmarks.Publishing;
 
-/// <summary>One kind of figure: a row for each case, and columns for the systems and for the ratios of rivals.</summary>
+/// <summary>The table of one metric: a row for each case, and columns for the systems and for their ratios to their baselines.</summary>
 /// <param name="title">The heading of the first column, by which the table is found in RESULTS.md.</param>
 /// <param name="moreIsBetter">Whether the higher figure wins.</param>
 /// <param name="isMain">Whether <see cref="MainRatios"/> watches it.</param>
@@ -18,7 +18,7 @@ internal sealed class Table(string title, bool moreIsBetter = false, bool isMain
 
     public bool IsEmpty => _rows.Count == 0;
 
-    /// <summary>Returns the systems whose rival is measured too.</summary>
+    /// <summary>Returns the systems whose baseline is measured too.</summary>
     public static IEnumerable<Contender> Compared(IReadOnlyList<Contender> systems) =>
         systems.Where(system => system.Rival is { } rival && systems.Contains(rival));
 
@@ -26,7 +26,9 @@ internal sealed class Table(string title, bool moreIsBetter = false, bool isMain
 
     public static string Line(string[] cells) => $"| {string.Join(" | ", cells)} |";
 
-    /// <summary>Small ratios get a third decimal, or rounding alone would move them when they are read back.</summary>
+    /// <summary>
+    /// Formats a cell. Small ratios get a third decimal, so that rounding does not look like a change when they are read back.
+    /// </summary>
     public static string Cell(double? figure) =>
         figure?.ToString(figure switch { >= 100 => "#,0", >= 10 => "0.0", >= 0.1 => "0.00", _ => "0.000" }, CultureInfo.InvariantCulture)
         ?? Dash;

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace HyperToken.Benchmarks.Publishing;
 
-/// <summary>Keeps a publisher from running away from its slowest subscriber, for one measurement.</summary>
+/// <summary>Limits how far a publisher can get ahead of its slowest subscriber during one measurement.</summary>
 internal sealed class Window
 {
     public const int MaxMessages = 8192;
@@ -25,12 +25,12 @@ internal sealed class Window
         _size = Math.Min(MaxMessages, MaxBytes / messageLength);
     }
 
-    /// <summary>How many messages a caller publishes between two looks at the board.</summary>
+    /// <summary>The number of messages that a caller publishes between two checks of the shared counters.</summary>
     public int Step => Math.Clamp(_size / 16, 1, 64);
 
     public long Sent => Interlocked.Read(ref _sent);
 
-    /// <summary>How many messages each subscriber has got.</summary>
+    /// <summary>The number of messages that each subscriber has received.</summary>
     public long[] Received => [.. _subscribers.Select(subscriber => _board.Count(_publisher, subscriber.Node) - subscriber.Before)];
 
     public void Add(int messages) => Interlocked.Add(ref _sent, messages);

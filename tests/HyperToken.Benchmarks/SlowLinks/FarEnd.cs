@@ -18,7 +18,7 @@ internal sealed class FarEnd(HyperTokenExtension extension, PeerId remote)
     /// <summary>Links cut so far.</summary>
     public int Cuts { get; private set; }
 
-    /// <summary>Connects, says hello, and answers a ping it was not sent, so that it counts as a contact.</summary>
+    /// <summary>Connects and sends a hello and an unsolicited pong, so that the publisher adds this end as a contact.</summary>
     public async Task<PipeChannel> ConnectAsync()
     {
         var endpoint = extension.Network.Listen(Self, ActorRefs.Nobody);
@@ -29,7 +29,7 @@ internal sealed class FarEnd(HyperTokenExtension extension, PeerId remote)
         return channel;
     }
 
-    /// <summary>Does what this kind of receiver does, until told to stop.</summary>
+    /// <summary>Behaves like the given kind of receiver until cancelled.</summary>
     public Task RunAsync(PipeChannel channel, Receiver receiver, CancellationToken stop) => receiver switch
     {
         Receiver.Stops => Task.CompletedTask,
@@ -48,7 +48,7 @@ internal sealed class FarEnd(HyperTokenExtension extension, PeerId remote)
     {
         while (await WaitAsync(CutEvery, stop))
         {
-            // A length that promises more than comes.
+            // A truncated frame: the length prefix announces more bytes than follow.
             await channel.Output.WriteAsync(new byte[] { 0, 0, 1, 0, 1, 6, 2, 3 }, CancellationToken.None);
             channel.Close(LinkCloseReason.Gone);
             extension.Network.Release(Self.Id);

@@ -5,7 +5,7 @@ using HyperToken.Peers;
 
 namespace HyperToken.Benchmarks.SlowLinks;
 
-/// <summary>How long each delivery took since its message was published. A message carries the instant in its payload.</summary>
+/// <summary>Records the latency of each delivery. A message carries its publication time in its payload.</summary>
 internal sealed class LatencyBoard(int deliveries) : IPeerObserver
 {
     private readonly float[] _millis = new float[deliveries];
@@ -13,20 +13,20 @@ internal sealed class LatencyBoard(int deliveries) : IPeerObserver
     private int _count;
     private int _early;
 
-    /// <summary>Ends with the last delivery.</summary>
+    /// <summary>Completes with the last delivery.</summary>
     public Task Complete => _complete.Task;
 
     /// <summary>Deliveries so far of messages that are measured.</summary>
     public int Delivered => Math.Min(Volatile.Read(ref _count), deliveries);
 
-    /// <summary>Deliveries so far of messages to warm up.</summary>
+    /// <summary>The number of warm-up deliveries so far.</summary>
     public int Early => Volatile.Read(ref _early);
 
-    /// <summary>Marks a payload: published now.</summary>
+    /// <summary>Writes the current timestamp into a payload, or zero for a warm-up message.</summary>
     public static void Stamp(Span<byte> payload, bool isMeasured) =>
         BinaryPrimitives.WriteInt64LittleEndian(payload, isMeasured ? Stopwatch.GetTimestamp() : 0);
 
-    /// <summary>The latency that so great a share of the deliveries did not exceed, in ms.</summary>
+    /// <summary>Returns the latency that the given share of the deliveries did not exceed, in ms.</summary>
     public double Percentile(double share)
     {
         var sorted = _millis.AsSpan(0, Delivered).ToArray();

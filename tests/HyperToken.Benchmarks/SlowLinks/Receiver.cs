@@ -1,17 +1,17 @@
 namespace HyperToken.Benchmarks.SlowLinks;
 
-/// <summary>What the one receiver does that is not like the others.</summary>
+/// <summary>The behaviour of the receiver under test.</summary>
 internal enum Receiver
 {
-    /// <summary>It reads all it is sent: what the other cases are compared with.</summary>
+    /// <summary>Reads everything. This is the baseline for the other cases.</summary>
     Reads,
 
-    /// <summary>It never reads.</summary>
+    /// <summary>Never reads.</summary>
     Stops,
 
-    /// <summary>It reads 1 KB a second.</summary>
+    /// <summary>Reads 1 KB a second.</summary>
     Trickles,
 
-    /// <summary>Its link is cut in the middle of a frame, and it comes back, once a second.</summary>
+    /// <summary>Disconnects in the middle of a frame and reconnects, once a second.</summary>
     IsCut,
 }

@@ -3,21 +3,21 @@ using System.Text;
 
 namespace HyperToken.Benchmarks.SlowLinks;
 
-/// <summary>What one receiver cost the others.</summary>
-/// <param name="Delivered">Messages the others got.</param>
-/// <param name="P50">Median time to the others, in ms.</param>
-/// <param name="P99">What 99 of 100 deliveries to the others did not exceed, in ms.</param>
-/// <param name="Max">The longest, in ms.</param>
+/// <summary>The effect of one slow receiver on the healthy peers.</summary>
+/// <param name="Delivered">The number of deliveries to healthy peers.</param>
+/// <param name="P50">The median latency to healthy peers, in ms.</param>
+/// <param name="P99">The 99th percentile of that latency, in ms.</param>
+/// <param name="Max">The maximum of that latency, in ms.</param>
 /// <param name="LiveMiBBefore">Live bytes of the whole process after a full collection when measuring began, in MiB.</param>
-/// <param name="LiveMiBAfter">The same at the end.</param>
-/// <param name="QueuedFrames">Frames that wait for the receiver at the end.</param>
-/// <param name="QueuedBytes">Their bytes.</param>
+/// <param name="LiveMiBAfter">Live bytes at the end, in MiB.</param>
+/// <param name="QueuedFrames">The number of frames queued for the receiver at the end.</param>
+/// <param name="QueuedBytes">The size of these frames.</param>
 /// <param name="Dropped">Payload frames dropped by all links of the publisher.</param>
 /// <param name="Cuts">Links that were cut.</param>
 internal sealed record SlowLinkResult(
     int Delivered, double P50, double P99, double Max, double LiveMiBBefore, double LiveMiBAfter, int QueuedFrames, long QueuedBytes, long Dropped, int Cuts)
 {
-    /// <summary>The medians of each kind of receiver, and its ratio to one that reads.</summary>
+    /// <summary>Formats the medians for each kind of receiver, and the ratio to the baseline receiver.</summary>
     public static string ToTable(IReadOnlyDictionary<Receiver, List<SlowLinkResult>> results)
     {
         var text = new StringBuilder("""

@@ -3,8 +3,8 @@ using HyperToken.Benchmarks.Live;
 namespace HyperToken.Benchmarks.SlowLinks;
 
 /// <summary>
-/// One peer publishes to others over pipe links, and to one more that is slow, stuck or cut off: what that costs the others in time and
-/// the process in memory. The cases alternate, so that what else the machine does meets all of them.
+/// One peer publishes over pipe links to healthy peers, and to one receiver that is slow, stuck or cut off. Measures the latency of the
+/// healthy peers and the memory of the process. The cases alternate, so that background load affects all of them.
 /// </summary>
 internal static class SlowLinksRun
 {
@@ -17,8 +17,8 @@ internal static class SlowLinksRun
     private static readonly TimeSpan GiveUp = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// Everybody sends to everybody on the naive strategy, whoever acknowledges: the slow one goes on being sent payload, and stays a
-    /// contact though it answers no ping. Few messages are kept, so that memory shows what waits for the slow one.
+    /// The naive strategy sends to every peer regardless of acknowledgements, so payloads keep flowing to the slow receiver. Long time-outs
+    /// keep that receiver a contact although it ignores pings. Few messages are retained, so that memory reflects its backlog.
     /// </summary>
     private const string Hocon = """
         hypertoken {
@@ -77,7 +77,7 @@ internal static class SlowLinksRun
             slow?.QueuedFrames ?? 0, slow?.QueuedBytes ?? 0, report.Traffic.Dropped, far.Cuts);
     }
 
-    /// <summary>At an even rate, whether the one before has arrived or not.</summary>
+    /// <summary>Publishes at a constant rate, whether or not the previous message has arrived.</summary>
     private static async Task PublishAsync(HyperTokenPeer publisher, int messages, bool isMeasured)
     {
         using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1.0 / Rate));

@@ -6,7 +6,7 @@ namespace HyperToken.Benchmarks.Steady;
 
 /// <summary>
 /// The CPU time that <c>hypertoken peer</c> takes to receive, forward and print a message at a steady rate, with and without
-/// signatures. One peer says everything, and then all say the same number of messages together.
+/// signatures. First one peer publishes all messages, and then all peers share the same load.
 /// </summary>
 internal static class SteadyRun
 {
@@ -27,7 +27,7 @@ internal static class SteadyRun
         Console.WriteLine("| who says the messages | signatures | CPU time a delivery | missing |");
         Console.WriteLine("| --- | --- | --: | --: |");
 
-        // Twice, so that a disturbance shows.
+        // Measure each setting twice, so that noise is visible.
         foreach (var signatures in new[] { "off", "on", "off", "on" })
         {
             await foreach (var (speakers, micros, missing) in MeasureAsync(program, signatures, values[0], values[1], values[2]))
@@ -49,7 +49,7 @@ internal static class SteadyRun
             while (peers.Count < count)
                 peers.Add(await SteadyPeer.StartAsync(program, signatures, peers.FirstOrDefault()?.Address));
 
-            // The runtimes of all peers optimize their code on the same cores, which takes this long.
+            // Warm up. JIT compilation takes this long, because all peers share the same cores.
             await SayAsync(peers, count, rate, seconds: 30);
             foreach (var speakers in new[] { 1, count })
             {
@@ -69,7 +69,7 @@ internal static class SteadyRun
         var began = Stopwatch.GetTimestamp();
         for (var said = 0; said < rate * seconds;)
         {
-            // A message each millisecond would need a finer clock than the system has.
+            // Publish in batches, because the system's timers are too coarse for one message per millisecond.
             var due = (int)Math.Min(rate * seconds, Stopwatch.GetElapsedTime(began).TotalSeconds * rate);
             for (; said < due; said++)
                 await peers[said % speakers].SayAsync($"message {said}");
@@ -96,7 +96,7 @@ internal static class SteadyRun
 
         public string Address { get; private set; } = string.Empty;
 
-        /// <summary>The number of messages of others that the peer has printed.</summary>
+        /// <summary>The number of messages from other peers that this peer has printed.</summary>
         public long Heard => Interlocked.Read(ref _heard);
 
         public double ProcessorMicros
