@@ -33,22 +33,23 @@ tests:
         exp_alerts:
           - exp_labels: { job: hypertoken, instance: a }
             exp_annotations:
-              summary: "a does not answer"
-              description: "See whether the process runs, and read its log. If you have removed it, remove it from Prometheus too."
+              summary: "a is down or unreachable"
+              description: >-
+                Check that the process is running, and read its log. If you have decommissioned it, remove it from Prometheus too.
       - eval_time: 8m
         alertname: HyperTokenAlone
         exp_alerts:
           - exp_labels: { job: hypertoken, instance: b }
             exp_annotations:
               summary: "b has no link to any other peer"
-              description: "Check that it reaches the addresses of --join, and has the network's secret."
+              description: "Check that the peer can reach its --join addresses and has the right network secret."
       - eval_time: 8m
         alertname: HyperTokenSplit
         exp_alerts:
           - exp_labels: { job: hypertoken }
             exp_annotations:
-              summary: "Some peers see only a part of the network: it may be in pieces"
-              description: "Name a peer of each side in --join. Separate networks need separate job names."
+              summary: "Some peers see only part of the network: it may be partitioned"
+              description: "Add a peer from each side to --join. Separate networks need separate Prometheus job names."
 
   - name: a peer that gets less than the others
     interval: 1m
@@ -65,8 +66,8 @@ tests:
         exp_alerts:
           - exp_labels: { job: hypertoken, instance: a }
             exp_annotations:
-              summary: "a gets less than half of what the others get"
-              description: "Look at its CPU time and at 'hypertoken inspect links': it is too slow, or was cut off."
+              summary: "a receives less than half as many broadcasts as the average peer"
+              description: "The peer is overloaded or was disconnected. Check its CPU usage and 'hypertoken inspect links'."
 
   - name: seven peers, cut four to three
     interval: 1m
@@ -84,8 +85,8 @@ tests:
         exp_alerts:
           - exp_labels: { job: hypertoken }
             exp_annotations:
-              summary: "Some peers see only a part of the network: it may be in pieces"
-              description: "Name a peer of each side in --join. Separate networks need separate job names."
+              summary: "Some peers see only part of the network: it may be partitioned"
+              description: "Add a peer from each side to --join. Separate networks need separate Prometheus job names."
 
   - name: two equal halves
     interval: 1m
@@ -100,8 +101,8 @@ tests:
         exp_alerts:
           - exp_labels: { job: hypertoken }
             exp_annotations:
-              summary: "Some peers see only a part of the network: it may be in pieces"
-              description: "Name a peer of each side in --join. Separate networks need separate job names."
+              summary: "Some peers see only part of the network: it may be partitioned"
+              description: "Add a peer from each side to --join. Separate networks need separate Prometheus job names."
 
   - name: a subscriber that is stuck, and one that keeps up
     interval: 15s
@@ -115,7 +116,7 @@ tests:
           - exp_labels: { instance: a, hypertoken_subscription: billing }
             exp_annotations:
               summary: "Subscription billing on a is 2m 0s behind"
-              description: "'hypertoken inspect log' shows its state. It may have no subscriber, or one that is slow or does not confirm."
+              description: "'hypertoken inspect log' shows its state. The subscriber may be missing, slow, or not confirming messages."
 
   - name: handlers that fail, are missing or are slow, beside one that recovers
     interval: 15s
@@ -140,42 +141,43 @@ tests:
           - exp_labels: { instance: a, hypertoken_subscription: billing }
             exp_annotations:
               summary: "Subscription billing on a is stalled behind failed messages"
-              description: "'hypertoken subscriptions failed NAME' shows them with their causes. Mend the handler, or retry or skip them."
+              description: "'hypertoken subscriptions failed NAME' shows them with their causes. Fix the handler, or retry or skip them."
       - eval_time: 2m
         alertname: HyperTokenMessageKeepsFailing
         exp_alerts:
           - exp_labels: { instance: a, hypertoken_subscription: billing, messaging_message_id: ab }
             exp_annotations:
               summary: "Message ab of billing has failed 9 times"
-              description: "'hypertoken subscriptions show NAME ID' shows it with its cause. Mend the handler, or skip the message."
+              description: "'hypertoken subscriptions show NAME ID' shows it with its cause. Fix the handler, or skip the message."
       - eval_time: 2m
         alertname: HyperTokenMessagesParked
         exp_alerts:
           - exp_labels: { instance: a, hypertoken_subscription: billing }
             exp_annotations:
               summary: "Subscription billing has 2 parked messages"
-              description: "'hypertoken subscriptions failed NAME' shows them. Retry or skip them before the log forgets them."
+              description: "'hypertoken subscriptions failed NAME' shows them. Retry or skip them before they expire from the message log."
       - eval_time: 2m
         alertname: HyperTokenSubscriptionUnattended
         exp_alerts:
           - exp_labels: { instance: a, hypertoken_subscription: billing }
             exp_annotations:
               summary: "Subscription billing has no subscriber, and is 40 broadcasts behind"
-              description: "Start a subscriber before the log forgets them, or run 'hypertoken subscriptions delete NAME'."
+              description: "Start a subscriber before the backlog expires, or run 'hypertoken subscriptions delete NAME'."
       - eval_time: 2m
         alertname: HyperTokenSubscriberTooSlow
         exp_alerts:
           - exp_labels: { instance: a, hypertoken_topic: prices }
             exp_annotations:
-              summary: "An actor on a has 900 objects of prices in its mailbox"
-              description: "The log names the actor. Speed it up, or use a named subscription or ReadAsync, which are bounded."
+              summary: "An actor on a has 900 messages of prices in its mailbox"
+              description: "The process log names the actor. Speed it up, or use a named subscription or ReadAsync, which are bounded."
       - eval_time: 2m
         alertname: HyperTokenReaderDrops
         exp_alerts:
           - exp_labels: { instance: a }
             exp_annotations:
-              summary: "A reader on a drops objects"
-              description: "The log names the topic. Speed the reader up, or give it a Name, so that the objects wait in the log."
+              summary: "A reader on a drops messages"
+              description: >-
+                The process log names the topic. Speed up the reader, or give it a Name so that the message log holds its backlog.
 
   - name: a gap before the first scrape, and a full disk
     interval: 1m
@@ -190,7 +192,7 @@ tests:
           - exp_labels: { instance: a, hypertoken_subscription: billing }
             exp_annotations:
               summary: "Subscription billing on a has missed messages"
-              description: "The log says which messages are lost. Give some peers a log file, or raise its limits."
+              description: "The process log lists the lost messages. Give some peers a message log file, or raise its retention limits."
       - eval_time: 15m
         alertname: HyperTokenSubscriptionGap
         exp_alerts: []
@@ -199,8 +201,8 @@ tests:
         exp_alerts:
           - exp_labels: { instance: a }
             exp_annotations:
-              summary: "a cannot use its log file"
-              description: "Make room on its disk; 'hypertoken status' names the cause. Publishing fails meanwhile."
+              summary: "a cannot use its message log file"
+              description: "'hypertoken status' shows the cause. If the disk is full, free up space. Publishing fails until this is fixed."
 
   - name: a cut is told within a minute, and a crash with a restart is no cut
     interval: 15s
@@ -219,8 +221,9 @@ tests:
         exp_alerts:
           - exp_labels: { job: cut }
             exp_annotations:
-              summary: "Peers that run have stopped hearing each other"
-              description: "Mend the connection between them within two minutes, and nothing is lost. 'hypertoken status' lists the other side as missing."
+              summary: "Network partition: running peers cannot reach each other"
+              description: >-
+                Restore connectivity within two minutes to avoid message loss. 'hypertoken status' lists the other side as missing.
 
   - name: things that run out
     interval: 15s
@@ -239,21 +242,21 @@ tests:
           - exp_labels: { instance: a }
             exp_annotations:
               summary: "The certificate of a has 3.2 days left"
-              description: "Replace the files of --certificate and --certificate-key. No restart is needed."
+              description: "Renew the certificate and replace the --certificate and --certificate-key files. No restart is needed."
       - eval_time: 30s
         alertname: HyperTokenDiskFull
         exp_alerts:
           - exp_labels: { instance: a, hypertoken_file: claims }
             exp_annotations:
-              summary: "The disk under the claims of a is nearly full"
-              description: "Make room there. No restart is needed."
+              summary: "The disk that holds the claims of a is nearly full"
+              description: "Free up disk space. No restart is needed."
       - eval_time: 30s
         alertname: HyperTokenClaimFileFails
         exp_alerts:
           - exp_labels: { instance: a }
             exp_annotations:
-              summary: "a cannot write its file of claims"
-              description: "Make room on its disk, and do not restart it before: new claims are in memory only."
+              summary: "a cannot write its claims file"
+              description: "Free up disk space. Do not restart the peer until then: new claims are in memory only."
       - eval_time: 30s
         alertname: HyperTokenFewFiles
         exp_alerts:
@@ -266,5 +269,6 @@ tests:
         exp_alerts:
           - exp_labels: { instance: a }
             exp_annotations:
-              summary: "a meets peers with another network secret"
-              description: "If they are yours, give all the same secrets and run 'hypertoken reload'. 'hypertoken status' names them."
+              summary: "a fails handshakes with peers that use a different network secret"
+              description: >-
+                'hypertoken status' lists the peers. If they are yours, give all peers the same secrets and run 'hypertoken reload'.
