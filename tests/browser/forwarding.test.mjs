@@ -142,6 +142,17 @@ test('faults cost no broadcast', { concurrency: 5 }, t => Promise.all([
         assert.deepEqual([branch.payloads('note'), branch.details('open')[1].address], [[1], branch.client.id]);
     }),
 
+    t.test('a page that gives up a silent connection delivers the messages that waited behind a broadcast', async t => {
+        const hall = await Hall.open(t);
+        const { root, branch } = hall;
+        root.line.tamper = stall;
+        branch.line.on('message', function (data) { return data.includes('"note"') && this.removeAllListeners('message'); });
+        await hall.speak();
+        await hall.speaker.client.send(branch.client.id, 'note', 1, { newestOnly: true });
+        await until(() => branch.details('away').length > 0);
+        assert.deepEqual(branch.payloads('note'), [1]);
+    }),
+
     t.test('a page refuses a parent that offers more than a data channel', async t => {
         const hall = await Hall.open(t);
         hall.pages.forEach(({ line }) => line.sdp += '\r\nm=video');

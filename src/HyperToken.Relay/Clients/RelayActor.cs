@@ -109,6 +109,10 @@ internal sealed class RelayActor : UntypedActor, IWithTimers
         message = CompanionEvent.Unwrap(message);
         switch (message)
         {
+            // Back-pressure must not delay confirmations, or the links between healthy pages would time out.
+            case Received { Message.Type: ForwardingReport.Type, From.Client.Forwarding: not ForwardingOffer.None } report:
+                OnClientMessage(report);
+                break;
             case IClientEvent happened when _waiting.Count > 0 || (IsSaid(happened) && _writer.IsBehind(_now)):
                 _waiting.Enqueue(happened);
                 break;

@@ -17,6 +17,7 @@ internal sealed class TreePage(RelayClient client, Instant since)
     private static readonly TimeSpan HalfLife = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan MaxRetryPause = TimeSpan.FromMinutes(10);
 
+    private readonly List<(string Child, Instant At)> _failedChildren = [];
     private FadingCount _blame;
     private FadingCount _lostParents;
     private double _loss;
@@ -62,10 +63,11 @@ internal sealed class TreePage(RelayClient client, Instant since)
         var failures = _lostParents.At(now);
 
         // Many pairs of pages cannot connect although each reaches others.
-        var servesOthers = parent.Downlinks.Exists(other => other != link && other.IsOpen);
-        if (!servesOthers || (link.IsOpen && FailedParent != parent.Client.Id))
+        var served = parent.Downlinks.Count(other => other != link && other.IsOpen);
+        if (served == 0 || (link.IsOpen && FailedParent != parent.Client.Id))
             parent._blame = parent._blame.Plus(1 / failures, now);
 
+        parent.NoteFailedChild(client.Id, served, now);
         FailedParent = parent.Client.Id;
         RetryAt = now + TimeSpan.FromSeconds(Math.Min(Math.Pow(4, failures - 1), MaxRetryPause.TotalSeconds));
     }
@@ -75,6 +77,18 @@ internal sealed class TreePage(RelayClient client, Instant since)
         // Queue nothing for a disconnected page: links and payload numbers mean nothing on its next connection.
         if (client.IsListening)
             client.Send(message, Urgency.Certain);
+    }
+
+    /// <summary>Demotes a forwarder that fails most of its children, however small the penalty for each of them was.</summary>
+    private void NoteFailedChild(string child, int served, Instant now)
+    {
+        _failedChildren.RemoveAll(failure => failure.Child == child || failure.At + HalfLife < now);
+        _failedChildren.Add((child, now));
+        if (_failedChildren.Count <= Math.Max(1, served))
+            return;
+
+        _blame = new FadingCount(Math.Max(_blame.At(now), _failedChildren.Count), now);
+        _failedChildren.Clear();
     }
 
     private readonly record struct FadingCount(double Value, Instant Since)

@@ -135,6 +135,9 @@ export class RelayConnection {
   /** A closing relay loses all its clients at once, so they back off with jitter. After a time-out, redial at once. */
   #lost(reason, wasSilent) {
     this.#drop(4000);
+    if (this.#lastWords)
+      return;
+
     if (wasSilent)
       this.#dialer.dialNow();
     else
@@ -153,8 +156,10 @@ export class RelayConnection {
     clearTimeout(this.#echoTimer);
     this.#socket = this.#flushTimer = this.#echoTimer = null;
     if (socket) {
-      socket.onmessage = socket.onclose = null;
+      // A ForwardingSocket delivers its held messages while it closes.
+      socket.onclose = null;
       socket.close(code);
+      socket.onmessage = null;
     }
   }
 }

@@ -58,13 +58,13 @@ export class Inbox {
 
   /**
    * Drops the waiting news: the next relay replays from the last news that the client saw, so delivering any would hide the gap. No relay
-   * replays the other messages of clients, so they are delivered now.
+   * replays other clients' messages, errors or contradictions, so they are delivered now.
    */
   end() {
     this.#missing.clear();
     for (const { text } of this.#entries.splice(0)) {
       const message = JSON.parse(text ?? "{}");
-      if (message.fromPeerId || message.type === "room:letter")
+      if (message.fromPeerId || message.cmd === "error" || ["room:letter", "relay:contradiction"].includes(message.type))
         this.#toClient(text);
     }
   }

@@ -42,6 +42,37 @@ public sealed class ForwardingRoomFaultTests
         Assert.InRange(room.Speak(3), 2, 2.1);
     }
 
+    [Fact]
+    public void A_root_that_stalls_is_replaced_although_its_children_have_lost_other_roots_before()
+    {
+        var room = new ForwardingRoom();
+        room.Enter(20);
+        for (var replaced = 1; replaced <= 3; replaced++)
+        {
+            room.Root.Fault = PageFault.Stalls;
+            room.Speak(1, pause: 30);
+            Assert.Equal(replaced, room.Counters.ForwardersReplaced);
+        }
+
+        room.AssertComplete();
+    }
+
+    [Fact]
+    public void A_forwarder_that_only_one_child_can_reach_is_replaced()
+    {
+        var room = new ForwardingRoom();
+        room.Enter(20);
+        var behindNat = room.Branch;
+        var others = behindNat.Socket.Children.Skip(1).ToArray();
+        Array.ForEach(others, room.Leave);
+        behindNat.Fault = PageFault.Unreachable;
+        room.Enter(others.Length);
+        room.Wait(60);
+
+        Assert.False(behindNat.IsForwarder);
+        Assert.InRange(room.Speak(3), 2, 2.1);
+    }
+
     [Theory]
     [InlineData(PageFault.Accuses)]
     [InlineData(PageFault.NeverConfirms)]
