@@ -91,7 +91,7 @@ check() {
     say "$1: $(cat "$work/attempt")"
 }
 
-# Rotates the network secret in the three steps of docs/security.md.
+# Rotates the network secret in the three steps of docs/recipes/secure.md.
 change_secret() {
     local old new lines
     old=$(cat "$secrets/network-secret")

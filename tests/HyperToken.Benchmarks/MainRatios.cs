@@ -42,9 +42,11 @@ internal static class MainRatios
                 isFine &= Judge(ratio with { Name = $"{column}, {table}: {ratio.Name}" }, results.Find(table, ratio.Name, column));
         }
 
-        var others = InOneProcessAsync(options.Rounds);
-        await foreach (var ratio in released is null ? others : others.Concat(BesideReleasedAsync(released, own)))
+        await foreach (var ratio in InOneProcessAsync(options.Rounds))
             isFine &= Judge(ratio, results.Find("figure", ratio.Name, "ratio"));
+
+        foreach (var (ratio, baseline) in released is null ? [] : await BesideReleasedAsync(released, own))
+            isFine &= Judge(ratio, baseline);
 
         return isFine ? 0 : 1;
 
@@ -67,7 +69,8 @@ internal static class MainRatios
         .Where(row => row.IsMain)
         .Select(row => row.Ratio with { Name = $"{row.Nodes} nodes, {row.InFlight} in flight, {row.Ratio.Name}" });
 
-    private static async IAsyncEnumerable<Ratio> BesideReleasedAsync(string released, string own)
+    /// <summary>These baselines are not in RESULTS.md, which describes only the current code.</summary>
+    private static async Task<(Ratio Ratio, double Baseline)[]> BesideReleasedAsync(string released, string own)
     {
         List<(double, double)> one = [], all = [], overload = [];
         for (var round = 0; round < Rounds; round++)
@@ -78,9 +81,12 @@ internal static class MainRatios
             overload.Add((await OverloadAsync(released), await OverloadAsync(own)));
         }
 
-        yield return new Ratio("steady, one: µs of CPU time a delivery", MoreIsBetter: false, one);
-        yield return new Ratio("steady, all: µs of CPU time a delivery", MoreIsBetter: false, all);
-        yield return new Ratio("overload: deliveries a second", MoreIsBetter: true, overload);
+        return
+        [
+            (new Ratio("steady, one: µs of CPU time a delivery", MoreIsBetter: false, one), 0.79),
+            (new Ratio("steady, all: µs of CPU time a delivery", MoreIsBetter: false, all), 1.09),
+            (new Ratio("overload: deliveries a second", MoreIsBetter: true, overload), 23.29),
+        ];
     }
 
     private static ValueTask<double[]> SteadyAsync(string checkout) => SteadyRun.MeasureAsync(ProgramOf(checkout)!, signatures: "on", count: 5, rate: 1_000, seconds: 5)

@@ -29,7 +29,7 @@ public sealed partial class DeploymentFileTests
             $"{listener.Groups["name"]}: \"[::]:{listener.Groups["port"]}\"", string.Join('\n', LinesOf("docker/kubernetes/README.md"))));
     }
 
-    private static string[] LinesOf(string path) => File.ReadAllLines(RepositoryFile.Find(path));
+    private static string[] LinesOf(string path) => File.ReadAllLines(Repository.PathOf(path));
 
     [GeneratedRegex(@"(?<name>HYPERTOKEN_\w+)(=|: )0\.0\.0\.0:(?<port>\d+)")]
     private static partial Regex Ipv4Listener();

@@ -70,7 +70,7 @@ public sealed class HealthTests
 
     [Fact]
     public void The_unit_for_systemd_should_let_the_relay_find_its_address() =>
-        Assert.Matches("RestrictAddressFamilies=.*AF_NETLINK", File.ReadAllText(RepositoryFile.Find("docs/operating.md")));
+        Assert.Matches("RestrictAddressFamilies=.*AF_NETLINK", File.ReadAllText(Repository.PathOf("docs/recipes/deploy.md")));
 
     private static async Task<(int ExitCode, string Error)> AskAsync(string address)
     {

@@ -68,7 +68,7 @@ public sealed class UpSettingsTests
     [Fact]
     public void The_example_configuration_should_be_right()
     {
-        var config = UpSettings.Compose(RepositoryFile.Find("hocon/peer.conf"), null, null, null, null, null);
+        var config = UpSettings.Compose(Repository.PathOf("hocon/peer.conf"), null, null, null, null, null);
 
         Assert.Equal(128, HyperTokenSettings.Create(config).MaxLinks);
     }
@@ -78,7 +78,7 @@ public sealed class UpSettingsTests
     [InlineData("hocon/speed.conf", 8, 10, false)]
     public void The_ends_of_the_trade_off_of_gossip_should_be_right(string path, int fanOut, int timeToLive, bool catchesUp)
     {
-        var config = UpSettings.Compose(RepositoryFile.Find(path), null, null, null, null, null);
+        var config = UpSettings.Compose(Repository.PathOf(path), null, null, null, null, null);
         var broadcast = HyperTokenSettings.Create(config).Peer.Broadcast;
 
         Assert.Equal(BroadcastPlan.Epidemic, broadcast.Plan);

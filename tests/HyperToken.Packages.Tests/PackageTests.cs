@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using System.Reflection.PortableExecutable;
 using System.Xml.Linq;
 
 namespace HyperToken.Packages.Tests;
@@ -26,6 +27,16 @@ public sealed class PackageTests(PackedFolder folder)
             Assert.Equal(named.Order(StringComparer.Ordinal), dependencies.Order(StringComparer.Ordinal));
         }
     }
+
+    [Fact]
+    public void Libraries_should_contain_their_debug_symbols() => Assert.All(folder.Libraries, library =>
+    {
+        using var package = ZipFile.OpenRead(folder.PackageOf(library));
+        var file = folder.PathOf($"{library}.dll");
+        package.GetEntry($"lib/net10.0/{library}.dll")!.ExtractToFile(file);
+        using var assembly = new PEReader(File.OpenRead(file));
+        Assert.Contains(assembly.ReadDebugDirectory(), entry => entry.Type == DebugDirectoryEntryType.EmbeddedPortablePdb);
+    });
 
     private static string Included(XElement reference) => reference.Attribute("Include")!.Value;
 }

@@ -1,7 +1,6 @@
 using HyperToken.Overlay.Identity;
 using HyperToken.Relay.Overlay;
 using HyperToken.Simulation;
-using HyperToken.Tests.Shared;
 
 namespace HyperToken.Packages.Tests;
 

@@ -33,7 +33,7 @@ internal sealed partial record Snippet(string Document, int Line, string[] Code,
 
     /// <summary>All blocks of the documents that users read.</summary>
     public static IEnumerable<Snippet> ReadAll() =>
-        new[] { "README.md", "docs/*.md", "src/*/PACKAGE.md" }.SelectMany(Repository.Files).SelectMany(Read);
+        new[] { "README.md", "docs/*/*.md", "src/*/PACKAGE.md" }.SelectMany(Repository.Files).SelectMany(Read);
 
     private static IEnumerable<Snippet> Read(string document)
     {

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace HyperToken.Packages.Tests;
 
 /// <summary>
-/// The C# in README.md, docs/*.md and src/*/PACKAGE.md works for those who copy it. The rule for its writers:
+/// The C# in README.md, docs and src/*/PACKAGE.md works for those who copy it. The rule for its writers:
 /// <para>
 /// Every <c>```csharp</c> block is a whole program: it compiles as printed, as the Program.cs of a new console application with our packages.
 /// </para>
@@ -47,16 +47,17 @@ public sealed partial class SnippetTests(PackedFolder folder)
         var build = await folder.RunAsync("programs", "dotnet", ["build", "all.slnx"]);
         Assert.True(build.ExitCode == 0, string.Join('\n', Errors(build.Output).DefaultIfEmpty(build.Output)));
 
-        Assert.True(snippets.Any(snippet => snippet is { Document: "README.md", Prints.Length: > 0 }), "No program in README.md says what it prints.");
+        await ReadmeService.BillAnOrderAsync(folder, ProgramOf(snippets.Single(snippet => snippet.Document == "README.md")));
 
         // One for each core: the programs have time limits of a few seconds, which they could miss if all started at once.
         await Parallel.ForEachAsync(snippets.Where(snippet => snippet.Prints.Length > 0), async (snippet, _) => await RunAsync(snippet));
     }
 
+    private string ProgramOf(Snippet snippet) => folder.PathOf($"programs/{snippet.Name}/bin/Debug/net10.0/{snippet.Name}.dll");
+
     private async Task RunAsync(Snippet snippet)
     {
-        var program = folder.PathOf($"programs/{snippet.Name}/bin/Debug/net10.0/{snippet.Name}.dll");
-        var run = await folder.RunAsync($"runs/{snippet.Name}", "dotnet", [program]);
+        var run = await folder.RunAsync($"runs/{snippet.Name}", "dotnet", [ProgramOf(snippet)]);
         Assert.True(run.ExitCode == 0, $"{snippet.Place} ended with {run.ExitCode}:\n{run.Output}{run.Errors}");
         foreach (var text in snippet.Prints)
             Assert.True(run.Output.Contains(text, StringComparison.Ordinal), $"{snippet.Place} should print '{text}', and printed:\n{run.Output}{run.Errors}");

@@ -1,6 +1,6 @@
 namespace HyperToken;
 
-/// <summary>The copy that docs/renaming-types.md describes.</summary>
+/// <summary>The copy that docs/recipes/change-messages.md describes.</summary>
 internal sealed class StableNameAttribute(string name) : Attribute
 {
     public string Name => name;

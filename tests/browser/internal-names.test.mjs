@@ -34,7 +34,7 @@ test('each internal name is listed once, and is a member of a class in client/',
 });
 
 const library = new URL('node_modules/typescript-5.4/lib/', import.meta.url);
-const protocols = ['docs/protocol.md', 'docs/browser-protocol.md'].map(path => read(new URL(path, root))).join();
+const protocols = ['docs/reference/protocol.md', 'docs/reference/browser-protocol.md'].map(path => read(new URL(path, root))).join();
 
 const others = {
     'a key of an object, which may become a message or an event': namesOf(source.filter(node => node.parent?.properties?.includes(node))),

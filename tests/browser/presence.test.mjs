@@ -152,7 +152,7 @@ test('a page with HTTPS does not try the addresses without', async t => {
 });
 
 test('the four players of the docs see each other, although one is late, one sleeps and one reloads', async t => {
-    const docs = readFileSync(new URL('../../docs/browsers.md', import.meta.url), 'utf8');
+    const docs = readFileSync(new URL('../../docs/tutorials/web-page.md', import.meta.url), 'utf8');
     const [, game, html] = docs.match(/## Four players[^]*?```js\n([^]*?)```[^]*?```html\n([^]*?)```/);
     assert.ok((game + html).trim().split('\n').length <= 60);
     const { play } = await import(`data:text/javascript,${encodeURIComponent(game.replace(/http:\S*hypertoken.js/, moduleAddress))}`);

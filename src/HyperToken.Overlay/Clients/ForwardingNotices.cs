@@ -1,6 +1,6 @@
 namespace HyperToken.Overlay.Clients;
 
-/// <summary>Writes the relay's notices for pages that forward broadcasts to each other (docs/browser-protocol.md).</summary>
+/// <summary>Writes the relay's notices for pages that forward broadcasts to each other (docs/reference/browser-protocol.md).</summary>
 internal static class ForwardingNotices
 {
     /// <summary>Tells a page to connect to another.</summary>

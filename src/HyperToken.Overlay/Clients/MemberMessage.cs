@@ -5,7 +5,7 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Clients;
 
-/// <summary>Parses the requests of room members (docs/browser-protocol.md). A malformed request yields null.</summary>
+/// <summary>Parses the requests of room members (docs/reference/browser-protocol.md). A malformed request yields null.</summary>
 internal static class MemberMessage
 {
     /// <summary>In characters of JSON.</summary>

@@ -4,7 +4,7 @@ using HyperToken.Overlay.Wire.Messages;
 namespace HyperToken.Overlay.Clients;
 
 /// <summary>
-/// Writes the relay's notices for room members (docs/browser-protocol.md). No client can forge these messages, because a relay adds
+/// Writes the relay's notices for room members (docs/reference/browser-protocol.md). No client can forge these messages, because a relay adds
 /// <c>fromPeerId</c> to everything that it forwards.
 /// </summary>
 internal static class RoomNotices

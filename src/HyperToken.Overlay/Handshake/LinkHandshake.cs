@@ -4,7 +4,7 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Handshake;
 
 /// <summary>
-/// Mutual authentication of a network link, before anything else is sent (docs/protocol.md, "Handshake"). Each side sends a challenge with
+/// Mutual authentication of a network link, before anything else is sent (docs/reference/protocol.md, "Handshake"). Each side sends a challenge with
 /// its protocol versions, a fresh nonce and its public key. It answers the other side's challenge with a proof: a signature over both
 /// nonces, both ids and its own role on the link. A proof is therefore valid on one link in one direction, and can be neither replayed nor
 /// reflected. If the network has a secret, the proof also shows that the sender knows the secret.

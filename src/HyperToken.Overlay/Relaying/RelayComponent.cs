@@ -10,7 +10,7 @@ namespace HyperToken.Overlay.Relaying;
 
 /// <summary>
 /// The logic of a relay: its clients, who receives which message, and the exchange with other relays. It speaks the protocol of
-/// HyperToken's clients (docs/protocol.md) and belongs to one overlay peer. Relays whose peers share an overlay form one
+/// HyperToken's clients (docs/reference/protocol.md) and belongs to one overlay peer. Relays whose peers share an overlay form one
 /// network. Instances are not thread-safe.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

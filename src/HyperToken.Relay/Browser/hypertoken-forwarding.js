@@ -1,4 +1,4 @@
-// Lets pages pass large broadcasts on to each other. docs/browser-protocol.md describes the protocol. Bundle.targets joins this file and
+// Lets pages pass large broadcasts on to each other. docs/reference/browser-protocol.md describes the protocol. Bundle.targets joins this file and
 // those in forwarding/ into the one that relays serve, so no two of them may declare the same name.
 //
 // The module stands between the client and its WebSocket, and restores the stream of messages that the relay would have sent. So order,

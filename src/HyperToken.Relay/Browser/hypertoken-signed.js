@@ -1,5 +1,5 @@
 // Extends the client of hypertoken.js with a key: it signs its messages, verifies signed messages, and makes and finds claims.
-// hypertoken-signed.d.ts describes each member, docs/protocol.md the signed messages and the claims.
+// hypertoken-signed.d.ts describes each member, docs/reference/protocol.md the signed messages and the claims.
 import { HyperToken as Client } from "./hypertoken.js";
 
 const CURVE = { name: "ECDSA", namedCurve: "P-256" };

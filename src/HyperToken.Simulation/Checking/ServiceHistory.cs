@@ -82,7 +82,7 @@ internal sealed class ServiceHistory
     }
 }
 
-/// <summary>The exemptions from the delivery guarantees. The table in docs/named-subscriptions.md lists exactly the same cases.</summary>
+/// <summary>The exemptions from the delivery guarantees. The table in docs/reference/guarantees.md lists exactly the same cases.</summary>
 internal enum Excuse
 {
     /// <summary>No copy of a cursor was left, and the subscription restarted without one and logged a warning.</summary>

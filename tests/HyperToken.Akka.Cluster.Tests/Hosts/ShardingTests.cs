@@ -8,7 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace HyperToken.Clustering.Tests.Hosts;
 
-/// <summary>The recipe "Sharded entities" of docs/handlers.md.</summary>
+/// <summary>The recipe "Sharded entities" of docs/recipes/consume.md.</summary>
 public sealed class ShardingTests
 {
     /// <summary>More than a node can have named subscriptions.</summary>

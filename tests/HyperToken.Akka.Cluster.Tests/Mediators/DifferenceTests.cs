@@ -3,7 +3,7 @@ using Akka.Cluster.Tools.PublishSubscribe;
 
 namespace HyperToken.Clustering.Tests.Mediators;
 
-/// <summary>The cases in which our mediator differs from Akka.NET's on purpose, as docs/cluster.md lists them.</summary>
+/// <summary>The cases in which our mediator differs from Akka.NET's on purpose, as docs/reference/mediator.md lists them.</summary>
 [Trait("Category", "Slow")]
 public sealed class DifferenceTests : IAsyncLifetime
 {

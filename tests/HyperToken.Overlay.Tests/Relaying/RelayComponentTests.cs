@@ -4,7 +4,7 @@ using HyperToken.Overlay.Tests.Support;
 
 namespace HyperToken.Overlay.Tests.Relaying;
 
-/// <summary>A single relay, as described in docs/protocol.md.</summary>
+/// <summary>A single relay, as described in docs/reference/protocol.md.</summary>
 public sealed class RelayComponentTests
 {
     private readonly RelayMachine _relay = VirtualNetwork.ForRelays().Start(0);

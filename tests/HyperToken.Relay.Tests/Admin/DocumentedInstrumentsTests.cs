@@ -8,18 +8,19 @@ namespace HyperToken.Relay.Tests.Admin;
 public sealed class DocumentedInstrumentsTests
 {
     [Fact]
-    public void Every_instrument_has_its_line_in_operating_and_no_line_is_of_none()
+    public void The_page_of_metrics_should_describe_every_instrument_as_the_code_does()
     {
-        var lines = File.ReadLines(Find("docs/operating.md")).Where(line => line.StartsWith("| `hypertoken.", StringComparison.Ordinal));
-        var documented = lines.Select(line => string.Join(' ', line.Split('|', StringSplitOptions.TrimEntries)[1..4]));
+        const string Page = "docs/reference/metrics.md";
+        var cells = PeerCounterInstrument.All.Select(counter => (counter.Name, Cells: $"Counter | `{counter.Unit}` | {counter.Description}"))
+            .Concat(ReportInstrument.All.Select(CellsOf))
+            .Concat(HostInstrument.All.Select(CellsOf))
+            .Concat(RelayInstrument.All.Select(CellsOf))
+            .ToDictionary();
+        var text = File.ReadAllText(Repository.PathOf(Page));
+        var firstFourCells = new Regex(@"^\| `(hypertoken\.\S+)` (\|[^|]*){3}", RegexOptions.Multiline);
 
-        Assert.Equal(
-            PeerCounterInstrument.All.Select(counter => $"`{counter.Name}` c `{counter.Unit}`")
-                .Concat(ReportInstrument.All.Select(Line))
-                .Concat(HostInstrument.All.Select(Line))
-                .Concat(RelayInstrument.All.Select(Line))
-                .Order(),
-            documented.Order());
+        Assert.Equal(cells.Keys.Order(), firstFourCells.Matches(text).Select(row => row.Groups[1].Value).Order());
+        GeneratedFile.Check(Page, firstFourCells.Replace(text, row => $"| `{row.Groups[1]}` | {cells[row.Groups[1].Value]} "));
     }
 
     [Theory]
@@ -35,7 +36,7 @@ public sealed class DocumentedInstrumentsTests
             .. RelayInstrument.All.Select(NameOf),
             "hypertoken_peer_id", "hypertoken_neighbour_id", "hypertoken_subscription", "hypertoken_topic",
         ];
-        var used = Regex.Matches(File.ReadAllText(Find(path)), @"(?<!\$labels\.)hypertoken_[a-z_]+").Select(match => match.Value).Distinct().ToArray();
+        var used = Regex.Matches(File.ReadAllText(Repository.PathOf(path)), @"(?<!\$labels\.)hypertoken_[a-z_]+").Select(match => match.Value).Distinct().ToArray();
 
         Assert.NotEmpty(used);
         Assert.Empty(used.Except(served));
@@ -44,17 +45,6 @@ public sealed class DocumentedInstrumentsTests
     private static string NameOf<TReport>(Instrument<TReport> instrument) => PrometheusName.OfMetric(
         instrument.Name, instrument.Unit, instrument.Kind == InstrumentKind.Counter ? PrometheusType.Counter : PrometheusType.Gauge);
 
-    private static string Line<TReport>(Instrument<TReport> instrument) =>
-        $"`{instrument.Name}` {$"{instrument.Kind}"[..1].ToLowerInvariant()} `{instrument.Unit}`";
-
-    private static string Find(string path)
-    {
-        for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
-        {
-            if (File.Exists(Path.Combine(folder.FullName, path)))
-                return Path.Combine(folder.FullName, path);
-        }
-
-        throw new FileNotFoundException($"{path} is in no folder above {AppContext.BaseDirectory}.");
-    }
+    private static (string Name, string Cells) CellsOf<TReport>(Instrument<TReport> instrument) =>
+        (instrument.Name, $"{instrument.Kind} | `{instrument.Unit}` | {instrument.Description}");
 }

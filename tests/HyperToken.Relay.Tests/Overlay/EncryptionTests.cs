@@ -9,7 +9,7 @@ using HyperToken.Topics;
 
 namespace HyperToken.Relay.Tests.Overlay;
 
-/// <summary>One test for each row of the table in docs/security.md: what somebody between two peers sees and achieves.</summary>
+/// <summary>The promises of docs/explanation/security.md: what somebody between two peers sees and achieves.</summary>
 public sealed class EncryptionTests
 {
     private const string Secret = "hypertoken.network-secret = the-secret-of-a-network";

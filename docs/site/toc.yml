@@ -1,0 +1,5 @@
+- name: Manual
+  href: ../
+  topicHref: ../README.md
+- name: API
+  href: ../../artifacts/api/
