@@ -14,7 +14,7 @@ namespace HyperToken.Overlay.Peer;
 /// once more later, because the target may just be joining.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class DirectRouter : IPeerFeature
+public sealed class DirectRouter : IPeerFeature
 {
     private const int MaxAttempts = 3;
 
@@ -22,11 +22,10 @@ public sealed partial class DirectRouter : IPeerFeature
     private readonly PeerSettings _settings;
     private readonly SeenCache _seen;
     private readonly PeerCounters _counters;
-    private Dictionary<MessageId, Route>? _routes;
-    private Queue<Route>? _deadlines;
-    private Queue<Route>? _postponed;
-    private ChunkReceiver? _chunks;
-    private int _own;
+
+    // Allocated on first use: most simulated peers never route a message.
+    private PendingRoutes? _routes;
+    private DirectReceiver? _receiver;
 
     /// <summary>Creates a router. It shares the memory of message ids with the rest of the peer.</summary>
     public DirectRouter(PeerId self, PeerSettings settings, SeenCache seen, PeerCounters counters)
@@ -38,11 +37,8 @@ public sealed partial class DirectRouter : IPeerFeature
     }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline => Instant.Min(
-        _deadlines?.TryPeek(out var oldest) == true ? oldest.Deadline : Instant.Never,
-        Instant.Min(
-            _postponed?.TryPeek(out var postponed) == true ? postponed.AgainAt : Instant.Never,
-            Instant.Min(HandOvers?.NextDeadline ?? Instant.Never, _chunks?.NextDeadline ?? Instant.Never)));
+    public Instant NextDeadline => Instant.EarliestOf(
+        _routes?.NextDeadline ?? Instant.Never, HandOvers?.NextDeadline ?? Instant.Never, _receiver?.NextDeadline ?? Instant.Never);
 
     /// <summary>The number of messages under way through this peer.</summary>
     public int Count => _routes?.Count ?? 0;
@@ -59,8 +55,48 @@ public sealed partial class DirectRouter : IPeerFeature
     /// <summary>Checks who wrote the messages of others, or null if nobody signs.</summary>
     internal SignatureChecks? Signatures { get; init; }
 
-    /// <summary>The number of deadlines in the queue, including those of ended messages.</summary>
-    internal int DeadlineCount => _deadlines?.Count ?? 0;
+    /// <inheritdoc cref="PendingRoutes.DeadlineCount"/>
+    internal int DeadlineCount => _routes?.DeadlineCount ?? 0;
+
+    private DirectReceiver Receiver => _receiver ??= new DirectReceiver(_settings, _seen, Signatures, _counters);
+
+    private int OwnCount => _routes?.OwnCount ?? 0;
+
+    private bool IsFull => Count >= _settings.MaxRoutes;
+
+    private IPeerFeature Feature => this;
+
+    /// <summary>Sends a message from this peer. A <see cref="SendCompleted"/> signal reports the outcome.</summary>
+    public void Send(EnvelopeBody body, PeerNeighbours neighbours, Instant now, IPeerOutput output)
+    {
+        ArgumentNullException.ThrowIfNull(body);
+        Send(body, new Turn(neighbours, now, output));
+    }
+
+    /// <summary>Delivers a message or passes it on. Returns false if it does not match its header, which is the sender's fault.</summary>
+    public bool Receive(Contact from, RouteFrame frame, PeerNeighbours neighbours, Instant now, IPeerOutput output)
+    {
+        ArgumentNullException.ThrowIfNull(frame);
+        return OnMessage(from, frame, new Turn(neighbours, now, output));
+    }
+
+    /// <summary>Processes an outcome on its way back.</summary>
+    public void Receive(Contact from, RouteResultFrame frame, PeerNeighbours neighbours, Instant now, IPeerOutput output)
+    {
+        ArgumentNullException.ThrowIfNull(frame);
+        OnResult(from, frame, new Turn(neighbours, now, output));
+    }
+
+    /// <summary>Tries the next contact because the last one could not be reached.</summary>
+    public void Failed(Contact contact, RouteFrame frame, PeerNeighbours neighbours, Instant now, IPeerOutput output)
+    {
+        ArgumentNullException.ThrowIfNull(frame);
+        Feature.OnSendFailed(contact, frame, new Turn(neighbours, now, output));
+    }
+
+    /// <summary>Does everything that is due.</summary>
+    public void Advance(PeerNeighbours neighbours, Instant now, IPeerOutput output) =>
+        Feature.Advance(new Turn(neighbours, now, output));
 
     /// <summary>Starts to find leaves by their locate records.</summary>
     internal void UseRecords(LeafLocator locator) => HandOvers ??= new HandOvers(_self, locator, _settings, _counters);
@@ -92,7 +128,7 @@ public sealed partial class DirectRouter : IPeerFeature
     private bool OnMessage(Contact from, RouteFrame frame, Turn turn)
     {
         if (frame.Target == _self)
-            return Arrive(from, frame, turn);
+            return Receiver.Receive(from, frame, turn);
 
         if (Find(frame.Id) is not null || IsFull || frame.TimeToLive == 0)
         {
@@ -102,8 +138,8 @@ public sealed partial class DirectRouter : IPeerFeature
         }
 
         // The next peer would blame this one for a faulty message.
-        if (Signatures is not null && Check(from, frame, out _) is not SignatureVerdict.Accepted and var verdict)
-            return Refuse(from, frame, verdict, turn.Output);
+        if (Signatures is not null && Receiver.Check(from, frame, out _) is not SignatureVerdict.Accepted and var verdict)
+            return Receiver.Refuse(from, frame, verdict, turn.Output);
 
         _counters.RoutesRelayed++;
         Open(frame with { TimeToLive = (byte)(frame.TimeToLive - 1) }, from, turn);
@@ -126,7 +162,7 @@ public sealed partial class DirectRouter : IPeerFeature
             TryNext(route, turn);
 
         // Messages wait for a common signature only while others are under way.
-        if (_own <= Signer?.Waiting)
+        if (OwnCount <= Signer?.Waiting)
             Signer.SignAll(turn.Now, turn.Output);
     }
 
@@ -140,14 +176,14 @@ public sealed partial class DirectRouter : IPeerFeature
     /// <summary>Gives up messages that are past their deadline, and tries other contacts where one was silent for too long.</summary>
     void IPeerFeature.Advance(Turn turn)
     {
-        _chunks?.Advance(turn.Now);
+        _receiver?.Advance(turn.Now);
         while (HandOvers?.TakeSilent(turn.Now) is { } silent)
             TryNext(silent, turn);
 
-        while (_postponed?.TryPeek(out var postponed) == true && postponed.AgainAt <= turn.Now)
-            TryNext(_postponed.Dequeue(), turn);
+        while (_routes?.TakeDueRetry(turn.Now) is { } retry)
+            TryNext(retry, turn);
 
-        while (_deadlines?.TryPeek(out var oldest) == true && oldest.Deadline <= turn.Now)
+        while (_routes?.PeekExpired(turn.Now) is { } oldest)
         {
             Forget(oldest);
             if (oldest.From is null)
@@ -162,66 +198,16 @@ public sealed partial class DirectRouter : IPeerFeature
             TryNext(route, turn);
     }
 
-    private bool IsFull => Count >= _settings.MaxRoutes;
-
-    private Route? Find(MessageId id) => _routes?.GetValueOrDefault(id);
-
-    private bool Arrive(Contact from, RouteFrame frame, Turn turn)
-    {
-        var hops = Math.Max(1, _settings.RouteTimeToLive - frame.TimeToLive);
-        if (!_seen.Contains(frame.Id, turn.Now))
-        {
-            if (Check(from, frame, out var body) is not SignatureVerdict.Accepted and var verdict)
-                return Refuse(from, frame, verdict, turn.Output);
-            if (body.Payload.Length > _settings.Broadcast.MaxPayloadBytes)
-                return Refuse(from, frame, body.Origin == from.Id ? SignatureVerdict.Forged : SignatureVerdict.Refused, turn.Output);
-
-            if (body.Chunk is not null)
-            {
-                _chunks ??= new ChunkReceiver(_settings, _seen, _counters);
-                _chunks.OnChunk(from, frame, body, hops, turn);
-                return true;
-            }
-
-            _seen.Add(frame.Id, turn.Now);
-            _counters.Delivered++;
-            turn.Output.Deliver(body, hops);
-        }
-
-        Answer(from, frame.Id, RouteOutcome.Delivered, turn.Output);
-        return true;
-    }
-
-    /// <summary>Opens a message, and checks that it is the one in its header and that its origin has written it.</summary>
-    private SignatureVerdict Check(Contact from, RouteFrame frame, out EnvelopeBody body)
-    {
-        if (!frame.Envelope.TryOpen(out body!) || body.Id != frame.Id || body.Target != frame.Target)
-            return SignatureChecks.IsToBlame(from) ? SignatureVerdict.Forged : SignatureVerdict.Refused;
-
-        return Signatures?.Check(from, frame.Envelope, body) ?? SignatureVerdict.Accepted;
-    }
-
-    /// <summary>Refuses a faulty message. Returns false if that is the sender's fault, who then needs no answer.</summary>
-    private bool Refuse(Contact from, RouteFrame frame, SignatureVerdict verdict, IPeerOutput output)
-    {
-        _counters.Refused++;
-        if (verdict == SignatureVerdict.Forged)
-            return false;
-
-        Answer(from, frame.Id, RouteOutcome.NoRoute, output);
-        return true;
-    }
+    private Route? Find(MessageId id) => _routes?.Find(id);
 
     /// <summary>A message that is sent alone is signed at once. Whoever waits for its arrival before he sends the next must not wait for both.</summary>
     private Envelope Seal(EnvelopeBody body, Turn turn) =>
-        Signer?.Seal(body, mayWait: _own > 0, turn.Now, turn.Output) ?? Envelope.Seal(body);
+        Signer?.Seal(body, mayWait: OwnCount > 0, turn.Now, turn.Output) ?? Envelope.Seal(body);
 
     private void Open(RouteFrame frame, Contact? from, Turn turn)
     {
         var route = new Route(frame, from, turn.Now + _settings.RouteTimeout);
-        (_routes ??= []).Add(frame.Id, route);
-        _own += from is null ? 1 : 0;
-        (_deadlines ??= []).Enqueue(route);
+        (_routes ??= new PendingRoutes(_settings.MaxRoutes)).Add(route);
         TryNext(route, turn);
     }
 
@@ -248,8 +234,7 @@ public sealed partial class DirectRouter : IPeerFeature
         if (HandOvers is null || route.From is not null || route.AgainAt != Instant.Never || againAt >= route.Deadline)
             return false;
 
-        route.TryAgain(againAt);
-        (_postponed ??= []).Enqueue(route);
+        _routes!.ScheduleRetry(route, againAt);
         return true;
     }
 
@@ -292,21 +277,10 @@ public sealed partial class DirectRouter : IPeerFeature
             Answer(route.From, route.Frame.Id, outcome == SendOutcome.Delivered ? RouteOutcome.Delivered : RouteOutcome.NoRoute, turn.Output);
     }
 
-    /// <summary>Forgets a message. Its deadline is removed once it is the oldest, or when too many ended ones have accumulated.</summary>
     private void Forget(Route route)
     {
-        _own -= _routes!.Remove(route.Frame.Id) && route.From is null ? 1 : 0;
-        route.HasEnded = true;
+        _routes!.Remove(route);
         HandOvers?.Forget(route);
-        while (_deadlines!.TryPeek(out var oldest) && oldest.HasEnded)
-            _deadlines.Dequeue();
-
-        if (_deadlines.Count <= 2 * _settings.MaxRoutes)
-            return;
-
-        var open = _deadlines.Where(kept => !kept.HasEnded).ToList();
-        _deadlines.Clear();
-        open.ForEach(_deadlines.Enqueue);
     }
 
     private void Complete(Route route, SendOutcome outcome, Turn turn)
@@ -326,36 +300,4 @@ public sealed partial class DirectRouter : IPeerFeature
 
     private static void Answer(Contact to, MessageId id, RouteOutcome outcome, IPeerOutput output) =>
         output.Send(to, new RouteResultFrame(id, outcome));
-}
-
-/// <summary>A message under way: its frame, the contact it came from (null for this peer) and the contacts tried so far.</summary>
-internal sealed class Route(RouteFrame frame, Contact? from, Instant deadline)
-{
-    public RouteFrame Frame { get; } = frame;
-
-    public Contact? From { get; } = from;
-
-    public Instant Deadline { get; } = deadline;
-
-    public bool HasEnded { get; set; }
-
-    public List<Contact> Tried { get; } = [];
-
-    public Contact? Next => Tried.Count == 0 ? null : Tried[^1];
-
-    /// <summary>The delivery by the target's locate record, or null while the message is still routed by id.</summary>
-    public HandOver? HandOver { get; set; }
-
-    /// <summary>The time of the second attempt, or <see cref="Instant.Never"/> if none is scheduled.</summary>
-    public Instant AgainAt { get; private set; } = Instant.Never;
-
-    /// <summary>Schedules the second attempt and forgets the contacts tried, because they may know the target by then.</summary>
-    public void TryAgain(Instant at)
-    {
-        AgainAt = at;
-        HandOver = null;
-        Tried.Clear();
-    }
-
-    public bool HasTried(Contact contact) => Tried.Exists(tried => tried.Id == contact.Id);
 }

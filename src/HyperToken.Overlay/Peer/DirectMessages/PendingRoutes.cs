@@ -1,0 +1,63 @@
+using HyperToken.Overlay.Broadcast;
+
+namespace HyperToken.Overlay.Peer;
+
+/// <summary>The routed messages in flight through this peer, with their deadlines and scheduled retries.</summary>
+/// <param name="maxRoutes">The maximum number of messages that the caller keeps in flight.</param>
+internal sealed class PendingRoutes(int maxRoutes)
+{
+    private readonly Dictionary<MessageId, Route> _routes = [];
+
+    // All messages have the same time-out and retry delay, so these queues are sorted by time.
+    private readonly Queue<Route> _deadlines = [];
+    private readonly Queue<Route> _retries = [];
+
+    public int Count => _routes.Count;
+
+    /// <summary>The number of messages whose origin is this peer.</summary>
+    public int OwnCount { get; private set; }
+
+    /// <summary>The number of deadlines in the queue, including those of ended messages.</summary>
+    public int DeadlineCount => _deadlines.Count;
+
+    public Instant NextDeadline => Instant.Min(
+        _deadlines.TryPeek(out var oldest) ? oldest.Deadline : Instant.Never,
+        _retries.TryPeek(out var retry) ? retry.AgainAt : Instant.Never);
+
+    public Route? Find(MessageId id) => _routes.GetValueOrDefault(id);
+
+    public void Add(Route route)
+    {
+        _routes.Add(route.Frame.Id, route);
+        OwnCount += route.From is null ? 1 : 0;
+        _deadlines.Enqueue(route);
+    }
+
+    public void ScheduleRetry(Route route, Instant at)
+    {
+        route.TryAgain(at);
+        _retries.Enqueue(route);
+    }
+
+    /// <summary>Dequeues the next retry that is due, or returns null.</summary>
+    public Route? TakeDueRetry(Instant now) => _retries.TryPeek(out var retry) && retry.AgainAt <= now ? _retries.Dequeue() : null;
+
+    /// <summary>Returns the oldest message that is past its deadline, or null.</summary>
+    public Route? PeekExpired(Instant now) => _deadlines.TryPeek(out var oldest) && oldest.Deadline <= now ? oldest : null;
+
+    /// <summary>Removes a message. Its deadline stays queued until it is the oldest, or until the queue is compacted.</summary>
+    public void Remove(Route route)
+    {
+        OwnCount -= _routes.Remove(route.Frame.Id) && route.From is null ? 1 : 0;
+        route.HasEnded = true;
+        while (_deadlines.TryPeek(out var oldest) && oldest.HasEnded)
+            _deadlines.Dequeue();
+
+        if (_deadlines.Count <= 2 * maxRoutes)
+            return;
+
+        var open = _deadlines.Where(kept => !kept.HasEnded).ToList();
+        _deadlines.Clear();
+        open.ForEach(_deadlines.Enqueue);
+    }
+}

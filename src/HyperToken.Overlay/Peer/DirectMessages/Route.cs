@@ -1,0 +1,36 @@
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Overlay.Peer;
+
+/// <summary>A message under way: its frame, the contact it came from (null for this peer) and the contacts tried so far.</summary>
+internal sealed class Route(RouteFrame frame, Contact? from, Instant deadline)
+{
+    public RouteFrame Frame { get; } = frame;
+
+    public Contact? From { get; } = from;
+
+    public Instant Deadline { get; } = deadline;
+
+    public bool HasEnded { get; set; }
+
+    public List<Contact> Tried { get; } = [];
+
+    public Contact? Next => Tried.Count == 0 ? null : Tried[^1];
+
+    /// <summary>The delivery by the target's locate record, or null while the message is still routed by id.</summary>
+    public HandOver? HandOver { get; set; }
+
+    /// <summary>The time of the second attempt, or <see cref="Instant.Never"/> if none is scheduled.</summary>
+    public Instant AgainAt { get; private set; } = Instant.Never;
+
+    /// <summary>Schedules the second attempt and forgets the contacts tried, because they may know the target by then.</summary>
+    public void TryAgain(Instant at)
+    {
+        AgainAt = at;
+        HandOver = null;
+        Tried.Clear();
+    }
+
+    public bool HasTried(Contact contact) => Tried.Exists(tried => tried.Id == contact.Id);
+}
