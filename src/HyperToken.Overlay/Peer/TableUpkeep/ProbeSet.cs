@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
+using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Peer;
 
@@ -35,6 +36,16 @@ internal sealed class ProbeSet
         _byDeadline.Enqueue((now + _settings.PingTimeout, contact.Id, _lastRequest));
         NoteDeadline();
         return _lastRequest;
+    }
+
+    /// <summary>Sends a ping. Returns false if the contact is being pinged or the limit is reached.</summary>
+    public bool Ping(Contact contact, Instant now, IPeerOutput output)
+    {
+        if (TryStart(contact, now) is not { } request)
+            return false;
+
+        output.Send(contact, new PingFrame(request));
+        return true;
     }
 
     /// <summary>Returns the round trip if this answers a ping in flight, otherwise null.</summary>
@@ -121,6 +132,16 @@ internal sealed class RoundOfProbes
         Pinged += _silences.ContainsKey(contact.Id) ? 0 : 1;
         _open.Add(contact.Id);
         return true;
+    }
+
+    /// <summary>Sends as many of the remaining pings as the limit allows.</summary>
+    public void SendPings(ProbeSet probes, Instant now, IPeerOutput output)
+    {
+        while (probes.HasRoom && TryNext(out var contact))
+        {
+            if (!probes.Ping(contact, now, output) && !probes.Contains(contact.Id))
+                Done(contact.Id);
+        }
     }
 
     /// <summary>Records that a contact answered or is being pinged already.</summary>

@@ -15,13 +15,10 @@ public sealed class RoutingTableComponent
     private RoutingTable _table;
     private ProbeSet _probes;
     private bool _isLeaf;
-    private Dictionary<PeerId, Contact>? _suspects;
-    private HashSet<PeerId>? _silentForLong;
+    private SuspectSet _suspects;
+    private SnapshotPublisher _snapshots;
     private Instant _nextProbe;
-    private Instant _lastSnapshot = new(long.MinValue / 2);
     private int _probeDepth;
-    private bool _isNewsUrgent;
-    private NeighbourSnapshot _published;
     private RoundOfProbes? _round;
 
     /// <summary>Creates the component with an empty table or from a snapshot.</summary>
@@ -36,7 +33,7 @@ public sealed class RoutingTableComponent
         ArgumentNullException.ThrowIfNull(settings);
         _settings = settings;
         _table = table is null ? new RoutingTable(self, settings) : new RoutingTable(table, settings, now);
-        _published = _table.Snapshot();
+        _snapshots = new SnapshotPublisher(_table.Snapshot(), settings.SnapshotInterval);
         _probes = new ProbeSet(settings);
         _nextProbe = now + settings.ProbeInterval;
         _isLeaf = mode == ContactMode.Leaf;
@@ -55,9 +52,7 @@ public sealed class RoutingTableComponent
         set => _table.OwnAddress = value;
     }
 
-    private bool HasNews => _table.HasChanged || !ReferenceEquals(_table.Snapshot(), _published);
-
-    private Instant SnapshotDue => HasNews ? _lastSnapshot + _settings.SnapshotInterval : Instant.Never;
+    private Instant SnapshotDue => _snapshots.DueAt(_table);
 
     /// <summary>
     /// Restores the contacts of an earlier snapshot after a restart. Suspects stay suspects. Requests made before the restart
@@ -72,7 +67,7 @@ public sealed class RoutingTableComponent
                 Restore(entry);
         }
 
-        Publish(now, output);
+        _snapshots.Publish(_table, now, output);
     }
 
     /// <summary>Processes a signal that <see cref="PeerWiring"/> addresses to the table.</summary>
@@ -124,17 +119,17 @@ public sealed class RoutingTableComponent
                 // A lost link does not prove that the contact is dead, so ping it. An earlier ping over that link may never
                 // arrive.
                 _probes.Forget(closed.Contact.Id);
-                Probe(closed.Contact, now, output);
+                _probes.Ping(closed.Contact, now, output);
                 break;
             case BucketTouched touched:
                 _table.Touch(touched.Bucket, now);
                 break;
             case SettleTable settle:
-                Publish(now, output);
+                _snapshots.Publish(_table, now, output);
                 output.Signal(new TableSettled(settle.Purpose));
                 break;
             case ProbeAll:
-                Publish(now, output);
+                _snapshots.Publish(_table, now, output);
                 _round = new RoundOfProbes(_table.Snapshot());
                 break;
         }
@@ -153,9 +148,9 @@ public sealed class RoutingTableComponent
         {
             _nextProbe = now + _settings.ProbeInterval;
             if (_table.Dormant.Next() is { } dormant)
-                Probe(dormant, now, output);
+                _probes.Ping(dormant, now, output);
 
-            ProbeSuspects(now, output);
+            _suspects.PingAll(_probes, now, output);
             ProbeStale(now, output);
             if (_table.UntouchedSince(now + -_settings.BucketRefresh) is >= 0 and var bucket)
             {
@@ -179,7 +174,9 @@ public sealed class RoutingTableComponent
             ContactSuspected silent => silent.Contact,
             _ => ((ContactFailed)signal).Contact,
         };
-        return failed.Address != Contact.InProcessAddress && _published.Find(failed.Id) is { } known && known.Address != failed.Address;
+        return failed.Address != Contact.InProcessAddress
+            && _snapshots.Latest.Find(failed.Id) is { } known
+            && known.Address != failed.Address;
     }
 
     private void BecomeLeaf(Instant now, IPeerOutput output)
@@ -187,9 +184,8 @@ public sealed class RoutingTableComponent
         _isLeaf = true;
         _table = new RoutingTable(_table.Self, _settings) { OwnAddress = OwnAddress };
         _probes = new ProbeSet(_settings);
-        _suspects = null;
-        _silentForLong = null;
-        Publish(now, output);
+        _suspects = default;
+        _snapshots.Publish(_table, now, output);
     }
 
     private void Restore(in TableEntry entry)
@@ -221,14 +217,14 @@ public sealed class RoutingTableComponent
         switch (Refresh(contact, now, output))
         {
             case SeenOutcome.Added:
-                _isNewsUrgent = true;
+                _snapshots.MarkUrgent();
                 output.Signal(new ContactAdded(contact));
                 break;
             case SeenOutcome.Waiting:
                 // Ping before evicting: a newcomer gets a place only if the least recently seen contact does not answer.
                 var bucket = _table.Self.DistanceTo(contact.Id).BucketIndex;
                 if (_table.LeastRecentlySeen(bucket) is { } oldest && oldest.LastSeen + _settings.FreshFor < now)
-                    Probe(oldest.Contact, now, output);
+                    _probes.Ping(oldest.Contact, now, output);
                 break;
             case SeenOutcome.Crowded:
                 output.Signal(new ContactCrowded(contact));
@@ -242,8 +238,8 @@ public sealed class RoutingTableComponent
     /// </summary>
     private void SeenBefore(Contact contact, Instant now, IPeerOutput output)
     {
-        if (_suspects?.ContainsKey(contact.Id) == true || _table.Dormant.Contains(contact.Id))
-            Probe(contact, now, output);
+        if (_suspects.Contains(contact.Id) || _table.Dormant.Contains(contact.Id))
+            _probes.Ping(contact, now, output);
         else if (_table.Contains(contact.Id))
             Refresh(contact, now, output);
         else if (!_table.HasRoomFor(contact.Id))
@@ -252,8 +248,8 @@ public sealed class RoutingTableComponent
 
     private SeenOutcome Refresh(Contact contact, Instant now, IPeerOutput output)
     {
-        _suspects?.Remove(contact.Id);
-        if (_silentForLong?.Remove(contact.Id) == true)
+        _suspects.Remove(contact.Id, out var hadOutage);
+        if (hadOutage)
             output.Signal(new ContactReturned(contact));
 
         return _table.Seen(contact, now);
@@ -283,7 +279,7 @@ public sealed class RoutingTableComponent
             return;
 
         Suspect(contact);
-        Probe(contact, now, output);
+        _probes.Ping(contact, now, output);
     }
 
     private void Failed(Contact contact, bool refused, Instant now, IPeerOutput output)
@@ -294,14 +290,16 @@ public sealed class RoutingTableComponent
         if (outcome.Evicted is null)
         {
             if (_table.Contains(contact.Id))
-                SuspectOnceMore(contact);
+            {
+                _suspects.AddFailed(contact);
+                _snapshots.MarkUrgent();
+            }
 
             return;
         }
 
-        _isNewsUrgent = true;
-        _suspects?.Remove(contact.Id);
-        _silentForLong?.Remove(contact.Id);
+        _snapshots.MarkUrgent();
+        _suspects.Remove(contact.Id, out _);
         output.Signal(new ContactEvicted(outcome.Evicted));
         if (outcome.Promoted is null)
             return;
@@ -311,32 +309,10 @@ public sealed class RoutingTableComponent
         output.Signal(new ContactAdded(outcome.Promoted));
     }
 
-    /// <summary>Pings all suspects until they answer or are evicted, because they take up places of live contacts.</summary>
-    private void ProbeSuspects(Instant now, IPeerOutput output)
-    {
-        if (_suspects is null)
-            return;
-
-        foreach (var suspect in _suspects.Values)
-            Probe(suspect, now, output);
-    }
-
-    /// <summary>
-    /// Suspects a contact after a failure. One lost frame is chance, but a second failure in a row means that the contact has
-    /// been away for a while.
-    /// </summary>
-    private void SuspectOnceMore(Contact contact)
-    {
-        if (_suspects?.ContainsKey(contact.Id) == true)
-            (_silentForLong ??= []).Add(contact.Id);
-
-        Suspect(contact);
-    }
-
     private void Suspect(Contact contact)
     {
-        _isNewsUrgent = true;
-        (_suspects ??= [])[contact.Id] = contact;
+        _snapshots.MarkUrgent();
+        _suspects.Add(contact);
     }
 
     /// <summary>Pings the least recently seen contact of one bucket. Each call takes the next bucket.</summary>
@@ -348,16 +324,7 @@ public sealed class RoutingTableComponent
 
         _probeDepth = (_probeDepth + 1) % depths;
         if (_table.LeastRecentlySeen(PeerId.Bits - 1 - _probeDepth) is { } entry && entry.LastSeen + _settings.FreshFor < now)
-            Probe(entry.Contact, now, output);
-    }
-
-    private bool Probe(Contact contact, Instant now, IPeerOutput output)
-    {
-        if (_probes.TryStart(contact, now) is not { } request)
-            return false;
-
-        output.Send(contact, new PingFrame(request));
-        return true;
+            _probes.Ping(entry.Contact, now, output);
     }
 
     /// <summary>
@@ -368,33 +335,15 @@ public sealed class RoutingTableComponent
     {
         if (_round is { } round)
         {
-            while (_probes.HasRoom && round.TryNext(out var contact))
-            {
-                if (!Probe(contact, now, output) && !_probes.Contains(contact.Id))
-                    round.Done(contact.Id);
-            }
-
+            round.SendPings(_probes, now, output);
             if (round.IsFinished)
             {
                 _round = null;
-                Publish(now, output);
+                _snapshots.Publish(_table, now, output);
                 output.Signal(new ProbesFinished(round.Pinged, round.Failed));
             }
         }
 
-        if (HasNews && (_isNewsUrgent || SnapshotDue <= now))
-            Publish(now, output);
-    }
-
-    private void Publish(Instant now, IPeerOutput output)
-    {
-        var snapshot = _table.Snapshot();
-        if (ReferenceEquals(snapshot, _published))
-            return;
-
-        _published = snapshot;
-        _lastSnapshot = now;
-        _isNewsUrgent = false;
-        output.Signal(new SnapshotPublished(snapshot));
+        _snapshots.PublishIfDue(_table, now, output);
     }
 }
