@@ -1,36 +1,33 @@
 using HyperToken.Overlay.Broadcast.Chunks;
 using HyperToken.Overlay.Broadcast.Leaves;
 using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Broadcast.Signatures;
 using HyperToken.Overlay.Broadcast.Tree;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Broadcast;
 
 /// <summary>
-/// Publishes, receives and forwards broadcasts. The hop header of each frame names its plan, and every peer follows that plan
-/// whatever its own strategy. So peers with different strategies work together.
+/// The entry point for broadcasts: it routes each input to the part that publishes, receives or forwards them. The hop header of each
+/// frame names its plan, and every peer follows that plan whatever its own strategy. So peers with different strategies work together.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class BroadcastRouter : IPeerFeature
+public sealed class BroadcastRouter : IPeerFeature
 {
     private readonly BroadcastSettings _settings;
     private readonly MessageMemory _memory;
-    private readonly RandomSource _random;
     private readonly PeerCounters _counters;
     private readonly TreeBroadcasts _tree;
+    private readonly SubtreeTracker _subtrees;
     private readonly LeafUplink _uplink;
-    private readonly TimeSpan _announcementWait;
     private readonly LargeMessages _large;
-    private readonly Forwarder _forwarder;
-    private readonly PublishWindow _window = new();
-    private readonly ClusterQueues? _queues;
 
-    // Allocated on first use: only supernodes need the first, and only leaves the second.
+    // Allocated on first use: only supernodes need it.
     private LeafService? _leaves;
-    private Announcements? _announcements;
 
     /// <summary>Creates a router.</summary>
     /// <param name="settings">Limits, and the parameters of the plans.</param>
@@ -43,41 +40,128 @@ public sealed partial class BroadcastRouter : IPeerFeature
     /// network.
     /// </param>
     public BroadcastRouter(
-        BroadcastSettings settings, MessageMemory memory, RandomSource random, PeerCounters counters, PeerScratch? scratch = null, SupernodeSettings? supernode = null)
+        BroadcastSettings settings,
+        MessageMemory memory,
+        RandomSource random,
+        PeerCounters counters,
+        PeerScratch? scratch = null,
+        SupernodeSettings? supernode = null)
+        : this(settings, memory, random, counters, scratch ?? new(), supernode, signer: null, delaysAcks: false, onConflict: null)
+    {
+    }
+
+    internal BroadcastRouter(
+        BroadcastSettings settings,
+        MessageMemory memory,
+        RandomSource random,
+        PeerCounters counters,
+        PeerScratch scratch,
+        SupernodeSettings? supernode,
+        MessageSigner? signer,
+        bool delaysAcks,
+        Action<EnvelopeBody, Turn>? onConflict)
     {
         ArgumentNullException.ThrowIfNull(settings);
-        scratch ??= new PeerScratch();
         _settings = settings;
         _memory = memory;
-        _random = random;
         _counters = counters;
         _large = new LargeMessages(settings, memory, random, counters);
-        _tree = new TreeBroadcasts(
-            settings.Tree, supernode?.MeshFanOut ?? settings.Tree.FanOut, memory, random, counters, scratch.Subtrees, _window, _large.Own);
-        _forwarder = new Forwarder(settings, _tree, memory, random, counters, scratch);
-        _uplink = new LeafUplink(_tree.Timeouts, counters, _window, _large.Own);
-        _announcementWait = supernode?.AnnouncementWait ?? default;
+
+        var window = new PublishWindow();
+        var own = new OwnBroadcasts(window, _large.Own);
+        var meshFanOut = supernode?.MeshFanOut ?? settings.Tree.FanOut;
+        _tree = new TreeBroadcasts(settings.Tree, meshFanOut, memory, random, counters, scratch.Subtrees, own, delaysAcks);
+        _subtrees = _tree.Subtrees;
+        _uplink = new LeafUplink(_tree.Timeouts, counters, window, _large.Own);
+
+        var forwarder = new Forwarder(settings, _tree, memory, random, counters, scratch);
+        var queues = delaysAcks ? new ClusterQueues() : null;
+        Publisher = new BroadcastPublisher(settings, memory, _tree, forwarder, _uplink, _large, window, random, counters)
+        {
+            Signer = signer,
+            Queues = queues,
+        };
+        Receiver = new PayloadReceiver(settings, memory, _tree, forwarder, _large, supernode?.AnnouncementWait ?? default, random, counters)
+        {
+            OnConflict = onConflict,
+            Queues = queues,
+        };
     }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline =>
-        Instant.EarliestOf(_tree.NextDeadline, _uplink.NextDeadline, _announcements?.NextDeadline ?? Instant.Never, _large.NextDeadline);
+        Instant.EarliestOf(_subtrees.NextDeadline, _uplink.NextDeadline, Receiver.NextDeadline, _large.NextDeadline);
 
     /// <summary>Tree plan: the number of subtrees, over all messages, that nobody has acknowledged yet.</summary>
-    public int OpenRegions => _tree.OpenSubtrees + _uplink.Count;
+    public int OpenRegions => _subtrees.OpenSubtrees + _uplink.Count;
+
+    /// <summary>Tree plan: the number of this peer's own messages that are not fully acknowledged.</summary>
+    public int OwnUnacknowledged => Publisher.OwnUnacknowledged;
+
+    /// <summary>
+    /// Tree plan: whether so many own messages are under way that the next one should wait. The limit follows how long acknowledgements
+    /// take.
+    /// </summary>
+    public bool IsWindowFull => Publisher.IsWindowFull;
+
+    internal BroadcastPublisher Publisher { get; }
+
+    internal PayloadReceiver Receiver { get; }
+
+    /// <inheritdoc cref="TreeBroadcasts.Timeouts"/>
+    internal AnswerTimeouts Timeouts => _tree.Timeouts;
 
     /// <inheritdoc cref="OwnBroadcasts.TakenOver"/>
     internal int TakenOver => _tree.Own.TakenOver;
 
-    /// <inheritdoc cref="PeerSettings.DelaysAcks"/>
-    internal bool DelaysAcks
-    {
-        get => _tree.DelaysAcks;
-        init => (_tree.DelaysAcks, _queues) = (value, value ? new ClusterQueues() : null);
-    }
-
     /// <summary>The large messages of others of which some chunks are missing.</summary>
     internal PartialMessages Partial => _large.Partial;
+
+    private IPeerFeature Feature => this;
+
+    /// <summary>Whether <see cref="BroadcastProgressed"/> signals will follow for a message of this peer, because it is large.</summary>
+    public bool IsSending(in MessageId id) => _large.Own.Contains(id);
+
+    /// <summary>Publishes a message of this peer, and returns the number of contacts that it was sent to.</summary>
+    public int Publish(EnvelopeBody body, BroadcastPlan plan, TimeSpan? reachLimit, PeerNeighbours neighbours, Instant now, IPeerOutput output)
+    {
+        ArgumentNullException.ThrowIfNull(body);
+        return Publisher.Publish(body, plan, reachLimit, new Turn(neighbours, now, output));
+    }
+
+    /// <summary>Processes a broadcast frame: detects duplicates, delivers new messages and forwards them.</summary>
+    public ReceiveOutcome Receive(Contact from, BroadcastFrame frame, PeerNeighbours neighbours, Instant now, IPeerOutput output)
+    {
+        ArgumentNullException.ThrowIfNull(frame);
+        return Receiver.OnPayload(from, frame, LinkTrust.None, new Turn(neighbours, now, output));
+    }
+
+    /// <summary>Processes a control frame of the tree plan.</summary>
+    public void Receive(Contact from, Frame frame, PeerNeighbours neighbours, Instant now, IPeerOutput output) =>
+        Feature.OnFrame(from, frame, new Turn(neighbours, now, output));
+
+    /// <summary>Handles a broadcast frame that could not be sent because the contact is unreachable.</summary>
+    public void Failed(Contact contact, Frame frame, PeerNeighbours neighbours, Instant now, IPeerOutput output) =>
+        Feature.OnSendFailed(contact, frame, new Turn(neighbours, now, output));
+
+    /// <summary>Does everything that is due.</summary>
+    public void Advance(PeerNeighbours neighbours, Instant now, IPeerOutput output) =>
+        Feature.Advance(new Turn(neighbours, now, output));
+
+    /// <summary>Records that a contact is alive, because it has sent something.</summary>
+    public void Heard(Contact contact) => Timeouts.MarkAlive(contact);
+
+    /// <summary>Records how long a supernode of this leaf took to answer.</summary>
+    public void Measured(Contact supernode, TimeSpan roundTrip, PeerNeighbours neighbours)
+    {
+        ArgumentNullException.ThrowIfNull(neighbours);
+        Timeouts.Measured(supernode, roundTrip, neighbours.Table, Instant.Zero);
+    }
+
+    /// <summary>Has no effect any more.</summary>
+    public void Probed()
+    {
+    }
 
     /// <summary>Processes a control frame of the tree plan.</summary>
     bool IPeerFeature.OnFrame(Contact from, Frame frame, Turn turn)
@@ -88,26 +172,26 @@ public sealed partial class BroadcastRouter : IPeerFeature
             case DoneFrame served when _uplink.TryMatchDone(served, turn):
                 break;
             case AckFrame ack:
-                _tree.OnAck(from, ack, turn);
+                _subtrees.OnAck(from, ack, turn);
                 break;
             case OfferFrame offer:
                 _tree.OnOffer(from, offer, turn);
                 break;
             case HaveFrame have when turn.Neighbours.IsLeaf && _memory.Find(have.Id) is null:
-                (_announcements ??= new Announcements(_announcementWait, _counters)).OnHave(from, have.Id, turn.Now);
+                Receiver.OnAnnounced(from, have.Id, turn.Now);
                 break;
             case HaveFrame { Served: 0 } have when from.Mode == ContactMode.Leaf:
                 _uplink.Failed(from, have.Id, turn.Now);
-                _tree.OnDelegateIsLeaf(from, have.Id, turn);
+                _subtrees.OnDelegateIsLeaf(from, have.Id, turn);
                 break;
             case HaveFrame have:
-                _tree.OnHave(from, have, turn);
+                _subtrees.OnHave(from, have, turn);
                 break;
             case WantFrame want when from.Mode == ContactMode.Leaf:
                 (_leaves ??= new LeafService(_settings.Repair, _memory, _counters)).OnWant(from, want.Id, turn);
                 break;
             case WantFrame want:
-                _tree.OnWant(from, want, turn);
+                _subtrees.OnWant(from, want, turn);
                 break;
             case ServeFrame serve when Forwarder.ServesNobody(turn.Neighbours):
                 turn.Send(from, new HaveFrame(serve.Id, Served: 0));
@@ -116,11 +200,11 @@ public sealed partial class BroadcastRouter : IPeerFeature
                 _tree.OnServe(from, serve, turn);
                 break;
             case DoneFrame done:
-                _tree.OnDone(from, done, turn);
+                _subtrees.OnDone(from, done, turn);
                 break;
         }
 
-        PublishChunks(turn);
+        Publisher.PublishChunks(turn);
         return true;
     }
 
@@ -133,30 +217,27 @@ public sealed partial class BroadcastRouter : IPeerFeature
             _uplink.Failed(contact, lost.Header.Id, turn.Now);
         }
 
-        _tree.OnSendFailed(contact, frame, turn);
-        PublishChunks(turn);
+        _subtrees.OnSendFailed(contact, frame, turn);
+        Publisher.PublishChunks(turn);
     }
-
-    /// <summary>Records that a contact is alive, because it has sent something.</summary>
-    public void Heard(Contact contact) => _tree.MarkAlive(contact);
 
     void IPeerFeature.OnSignal(PeerSignal signal, Turn turn)
     {
         if (signal is SupernodeAnswered answered)
-            _tree.Timeouts.Measured(answered.Supernode, answered.RoundTrip, turn.Neighbours.Table, turn.Now);
+            Timeouts.Measured(answered.Supernode, answered.RoundTrip, turn.Neighbours.Table, turn.Now);
     }
 
     void IPeerFeature.Advance(Turn turn)
     {
-        _tree.Advance(turn);
+        _subtrees.Advance(turn);
         if (turn.Neighbours.IsLeaf)
             _uplink.Advance(turn);
         else
-            PublishHandIns(turn);
+            Publisher.PublishHandIns(turn);
 
-        _announcements?.Advance(turn);
+        Receiver.Advance(turn);
         _large.Advance(turn);
-        PublishChunks(turn);
+        Publisher.PublishChunks(turn);
     }
 
     /// <inheritdoc cref="LeafUplink.OnSupernodeLeft"/>
@@ -172,7 +253,7 @@ public sealed partial class BroadcastRouter : IPeerFeature
     /// <summary>Tells the routing table which neighbours have lost this peer's trust.</summary>
     internal void ReportDistrusted(Turn turn)
     {
-        while (_tree.Scores.TryTakeFallen(out var fallen))
+        while (_memory.Scores.TryTakeFallen(out var fallen))
         {
             if (turn.Neighbours.Find(fallen) is { } contact)
                 turn.Signal(new ContactDistrusted(contact));

@@ -5,7 +5,7 @@ namespace HyperToken.Overlay.Peer;
 
 /// <summary>
 /// A protocol that runs inside <see cref="PeerComponent"/>, with frames and deadlines of its own: broadcasts, repair, claims and so on.
-/// PeerComponent.Features.cs lists them all.
+/// <see cref="PeerFeatures"/> lists them all.
 /// </summary>
 internal interface IPeerFeature
 {
@@ -23,7 +23,7 @@ internal interface IPeerFeature
     {
     }
 
-    /// <summary>Handles news from another component. <see cref="PeerComponent.ConcernsFeatures"/> leaves out the most frequent.</summary>
+    /// <summary>Handles a signal from another component. <see cref="PeerFeatures.IsRelevant"/> filters out the most frequent.</summary>
     void OnSignal(PeerSignal signal, Turn turn)
     {
     }

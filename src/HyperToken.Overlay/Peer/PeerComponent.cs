@@ -5,7 +5,6 @@ using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Joining;
 using HyperToken.Overlay.Kademlia;
-using HyperToken.Overlay.Records;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Supernode;
 using HyperToken.Overlay.Wire;
@@ -13,23 +12,20 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Peer;
 
 /// <summary>
-/// The centre of a peer. It receives every frame, and answers it or passes it to the right component. It contains broadcasts,
-/// repair, routed messages and membership. The routing table, the lookups and the supernode role are separate components.
+/// The centre of a peer, and the entry point for its frames and for the application's requests. It contains broadcasts, repair, routed
+/// messages and membership. The routing table, the lookups and the supernode role are separate components.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class PeerComponent
+public sealed class PeerComponent
 {
-    private readonly PeerSettings _settings;
+    private readonly PeerDispatcher _dispatcher;
+    private readonly PeerFeatures _features;
     private readonly PeerNeighbours _neighbours;
     private readonly MessageMemory _memory;
+    private readonly PeerSettings _settings;
     private readonly Membership _membership;
     private readonly LookupStarter _lookups;
-    private readonly SeenContacts _seenContacts;
-    private readonly ActiveStrategy _strategy;
-    private readonly OwnMessages _messages;
-    private readonly ContactVerifier? _verifier;
-    private readonly MessageSigner? _signer;
-    private readonly SignatureChecks? _signatures;
+    private readonly PeerAuthentication _authentication;
 
     /// <summary>Creates a peer that knows nobody.</summary>
     /// <param name="self">The peer's own contact record.</param>
@@ -55,184 +51,292 @@ public sealed partial class PeerComponent
     {
         ArgumentNullException.ThrowIfNull(self);
         ArgumentNullException.ThrowIfNull(settings);
-        _settings = settings;
-        _messages = new OwnMessages(self.Id, incarnation, settings.Broadcast);
         seen ??= new SeenCache(settings.Broadcast.SeenWindow, settings.Broadcast.SeenCapacity);
-        _neighbours = new PeerNeighbours(NeighbourSnapshot.Empty(self.Id, settings.Kademlia.K)) { Region = self.Region };
-        _memory = memory ??= new MessageMemory(settings.Broadcast.Repair);
-        memory.Counters = Counters;
         scratch ??= new PeerScratch();
-        _verifier = self.IsSigned ? new ContactVerifier(Counters) : null;
-        _signer = self.IsSigned && self.Plans.HasFlag(PlanSet.Signatures) && keys is not null ? new MessageSigner(keys) : null;
-        _signatures = _verifier is null || settings.Signatures == SignaturePolicy.Off ? null : new SignatureChecks(_verifier, settings.Signatures, Counters);
-        _signatures?.Cluster = memory.Cluster ?? (settings.IsInClosedCluster && _signer is not null ? new ClosedCluster(_signer) : null);
-        memory.Signatures = _signatures;
-        _broadcasts = new BroadcastRouter(settings.Broadcast, memory, random, Counters, scratch, settings.Supernode)
-        {
-            Signer = _signer,
-            DelaysAcks = settings.DelaysAcks,
-            OnConflict = OnConflict,
-        };
-        _repair = new RepairExchange(settings.Broadcast, memory, _broadcasts.Partial, random, Counters, scratch);
+        _settings = settings;
+        _neighbours = new PeerNeighbours(NeighbourSnapshot.Empty(self.Id, settings.Kademlia.K)) { Region = self.Region };
+        _memory = memory ?? new MessageMemory(settings.Broadcast.Repair);
+        _memory.Counters = Counters;
+        _authentication = PeerAuthentication.Of(self, keys, settings, _memory.Cluster, Counters);
+        _memory.Signatures = _authentication.Signatures;
         _lookups = new LookupStarter(settings, Counters);
-        _records = new RecordExchange(self.Id, settings, incarnation, keys, random, _lookups, Counters, OnLeafLocated) { Verifier = _verifier, Plans = self.Plans };
-        _routes = new DirectRouter(self.Id, settings, seen, Counters) { Signer = _signer, Signatures = _signatures };
-        _features = [_broadcasts, _repair, _routes, _records];
+        _features = new PeerFeatures(
+            self, settings, incarnation, keys, _authentication, _neighbours, _lookups, _memory, seen, random, scratch);
         _membership = new Membership(self.Id, settings, random, _lookups);
-        _seenContacts = new SeenContacts(settings.SeenFlushInterval) { Conditions = _lookups.Conditions };
-        _strategy = new ActiveStrategy(settings, Counters, _lookups, _records, _routes);
-        Self = _strategy.StartsAsLeaf ? self.In(ContactMode.Leaf) : self;
-        _neighbours.Role = _strategy.StartsAsLeaf ? RoleSnapshot.Unattached : null;
+        if (_features.Strategy.StartsAsLeaf)
+            (self, _neighbours.Role) = (self.In(ContactMode.Leaf), RoleSnapshot.Unattached);
+
+        _dispatcher = new PeerDispatcher(self, settings, _authentication, _neighbours, _features, _membership, _lookups);
     }
 
     /// <summary>The peer's own contact record.</summary>
-    public Contact Self { get; private set; }
+    public Contact Self => _dispatcher.Self;
 
     /// <summary>The peer's counters.</summary>
     public PeerCounters Counters { get; } = new();
 
     /// <summary>The current strategy, or <see cref="RoutingStrategy.Auto"/> until the first one was chosen.</summary>
-    public RoutingStrategy Strategy => _strategy.Current;
+    public RoutingStrategy Strategy => _features.Strategy.Current;
 
     /// <summary>Whether the strategy follows the size of the network.</summary>
-    public bool IsAutomatic => _strategy.IsAutomatic;
+    public bool IsAutomatic => _features.Strategy.IsAutomatic;
 
     /// <summary>The contacts and links that this component knows.</summary>
     public PeerNeighbours Neighbours => _neighbours;
 
     /// <summary>The number of routed messages under way through this peer.</summary>
-    public int RoutesUnderWay => _routes.Count;
+    public int RoutesUnderWay => _features.Routes.Count;
 
     /// <summary>The number of broadcast regions that this peer has to serve and that nobody has acknowledged yet.</summary>
-    public int RegionsUnderWay => _broadcasts.OpenRegions;
+    public int RegionsUnderWay => _features.Broadcasts.OpenRegions;
 
     /// <summary>The number of missed broadcasts that this peer has requested.</summary>
-    public int FetchesUnderWay => _repair.Open;
+    public int FetchesUnderWay => _features.Repair.Open;
 
     /// <summary>The number of broadcasts kept for repair.</summary>
-    public int MessagesKept => _repair.Kept;
+    public int MessagesKept => _features.Repair.Kept;
 
     /// <summary>The number of records kept for other peers.</summary>
-    public int RecordsKept => _records.Kept;
+    public int RecordsKept => _features.Records.Kept;
 
     /// <summary>The number of running searches for leaves.</summary>
-    public int LocatesUnderWay => _records.Searches;
+    public int LocatesUnderWay => _features.Records.Searches;
 
     /// <summary>The number of keys for which this peer keeps claims.</summary>
-    public int ClaimKeysKept => _claims?.Kept ?? 0;
+    public int ClaimKeysKept => _features.ClaimsIfStarted?.Kept ?? 0;
 
     /// <summary>The claims that this peer keeps.</summary>
-    public IReadOnlyList<Claim> KeptClaims => _claims?.KeptClaims ?? [];
+    public IReadOnlyList<Claim> KeptClaims => _features.ClaimsIfStarted?.KeptClaims ?? [];
 
     /// <summary>The date at which the peer's time was zero. Claims end at a date, and peers do not read a clock.</summary>
     public DateTimeOffset TimeOrigin
     {
-        get;
-        set
-        {
-            field = value;
-            if (_claims is not null)
-                (_claims.TimeOrigin, _featuresDue) = (value, null);
-        }
-    } = DateTimeOffset.UnixEpoch;
+        get => _features.TimeOrigin;
+        set => _features.TimeOrigin = value;
+    }
 
     /// <inheritdoc cref="BroadcastRouter.OwnUnacknowledged"/>
-    public int OwnUnacknowledged => _broadcasts.OwnUnacknowledged + (_signer?.Waiting ?? 0);
-
-    /// <summary>Whether others have this peer's broadcasts, and those that it has taken over from its leaves.</summary>
-    internal bool IsAllAcknowledged => OwnUnacknowledged == 0 && _broadcasts.TakenOver == 0;
+    public int OwnUnacknowledged => _features.Broadcasts.OwnUnacknowledged + (_authentication.Signer?.Waiting ?? 0);
 
     /// <inheritdoc cref="BroadcastRouter.IsWindowFull"/>
-    public bool IsWindowFull => _broadcasts.IsWindowFull;
-
-    /// <inheritdoc cref="BroadcastRouter.IsSending"/>
-    public bool IsSending(in MessageId id) => _broadcasts.IsSending(id);
+    public bool IsWindowFull => _features.Broadcasts.IsWindowFull;
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline =>
-        Instant.EarliestOf(_membership.NextDeadline(_neighbours), _seenContacts.NextDeadline, FeaturesDue);
+    public Instant NextDeadline => _dispatcher.NextDeadline;
+
+    /// <summary>Whether others have this peer's broadcasts, and those that it has taken over from its leaves.</summary>
+    internal bool IsAllAcknowledged => OwnUnacknowledged == 0 && _features.Broadcasts.TakenOver == 0;
+
+    /// <summary>Numbers the messages that <see cref="Buffer"/> takes.</summary>
+    internal OwnMessages Messages => _features.Messages;
+
+    /// <inheritdoc cref="BroadcastPublisher.Unsent"/>
+    internal int Unsent => _memory.Unsent?.Count ?? 0;
+
+    /// <inheritdoc cref="BroadcastPublisher.PackDueAt"/>
+    internal Instant PackDueAt => Unsent == 0 ? Instant.Never : _features.Outbox.PackDueAt;
+
+    /// <inheritdoc cref="BroadcastOutbox.LastSentTo"/>
+    internal int LastSentTo => _features.Outbox.LastSentTo;
+
+    /// <inheritdoc cref="BroadcastRouter.IsSending"/>
+    public bool IsSending(in MessageId id) => _features.Broadcasts.IsSending(id);
+
+    /// <summary>Processes a frame that arrived over a link.</summary>
+    /// <param name="from">The peer at the other end of the link.</param>
+    /// <param name="frame">The frame.</param>
+    /// <param name="now">The current time.</param>
+    /// <param name="output">Receives the resulting frames and signals.</param>
+    /// <returns>
+    /// The result. The host must close the link if it is <see cref="FrameVerdict.Malformed"/> or
+    /// <see cref="FrameVerdict.Forged"/>.
+    /// </returns>
+    public FrameVerdict Receive(Contact from, Frame frame, Instant now, IPeerOutput output) =>
+        _dispatcher.Receive(from, frame, LinkTrust.None, now, output);
 
     /// <summary>Processes a signal that <see cref="PeerWiring"/> addresses to the peer.</summary>
-    public void Handle(PeerSignal signal, Instant now, IPeerOutput output)
-    {
-        var turn = QuietTurn(now, output);
-        UpdateView(signal, turn);
-        _membership.Handle(signal, turn);
-        if (ConcernsFeatures(signal))
-            SignalFeatures(signal, turn);
-    }
+    public void Handle(PeerSignal signal, Instant now, IPeerOutput output) => _dispatcher.Handle(signal, now, output);
 
     /// <summary>Counts an answer to a lookup that has already ended.</summary>
     public void CountUnmatchedReply() => Counters.UnmatchedReplies++;
 
     /// <summary>Does everything that is due.</summary>
-    public void Advance(Instant now, IPeerOutput output)
+    public void Advance(Instant now, IPeerOutput output) => _dispatcher.Advance(now, output);
+
+    /// <summary>
+    /// Joins a network through bootstrap peers. Without any, the peer is the first of its network. A
+    /// <see cref="JoinCompleted"/> signal follows.
+    /// </summary>
+    public void Join(IReadOnlyList<Contact> seeds, Instant now, IPeerOutput output)
     {
-        var turn = QuietTurn(now, output);
-        _seenContacts.Advance(turn);
-        _membership.Advance(turn);
-        AdvanceFeatures(turn);
+        var turn = _features.BeginTurn(now, output);
+        _features.Repair.Started(now);
+
+        // With the automatic strategy, a peer starts as a server and may have become a leaf since.
+        var isServer = !_features.Strategy.StartsAsLeaf && !_neighbours.IsLeaf;
+        if (_features.Strategy.HasRole)
+            output.Signal(new RoleStarted(seeds, _features.Strategy.Current, isServer));
+        if (isServer)
+            _membership.Join(seeds, turn);
+    }
+
+    /// <summary>Sends the messages that still wait, and tells all linked peers that this one leaves.</summary>
+    public void Leave(Instant now, IPeerOutput output)
+    {
+        ArgumentNullException.ThrowIfNull(output);
+        SendAllPacks(now, output);
+        _authentication.Signer?.SignAll(now, output);
+        foreach (var contact in _neighbours.Linked)
+            output.Send(contact, GoodbyeFrame.Instance);
+    }
+
+    /// <summary>Runs one maintenance round. A <see cref="MaintenanceCompleted"/> signal follows.</summary>
+    public void Maintain(IPeerOutput output)
+    {
+        // A leaf has no routing table to maintain.
+        if (_neighbours.IsLeaf)
+            output.Signal(new MaintenanceCompleted(0, 0, 0, 0));
+        else
+            _membership.Maintain(output);
+    }
+
+    /// <summary>Broadcasts a message to all peers.</summary>
+    /// <param name="type">The application's name for this type of message, at most 256 characters.</param>
+    /// <param name="payload">The content.</param>
+    /// <param name="now">The current time.</param>
+    /// <param name="output">Receives the resulting frames and signals.</param>
+    /// <param name="clientId">The relay's client that sent the message, or null.</param>
+    /// <returns>The message's id, and the number of contacts it was sent to.</returns>
+    /// <exception cref="ArgumentException">The type or the payload is too long.</exception>
+    public (MessageId Id, int SentTo) Broadcast(
+        string type, ReadOnlyMemory<byte> payload, Instant now, IPeerOutput output, string? clientId = null)
+    {
+        var body = Messages.Compose(type, payload, target: null, now, clientId);
+        return _features.Outbox.Publish(body, _features.BeginTurn(now, output));
     }
 
     /// <summary>
-    /// Empties the send buffer of a peer that is alone: its first neighbour should not get what was said before its time.
+    /// Broadcasts a message and counts the peers it reaches. It always uses the tree plan. A <see cref="ReachKnown"/> signal
+    /// follows.
     /// </summary>
-    internal void BeforeLinkOpens(Instant now, IPeerOutput output)
+    /// <param name="type">The application's name for this type of message, at most 256 characters.</param>
+    /// <param name="payload">The content.</param>
+    /// <param name="limit">The time after which the count is reported even if it is incomplete.</param>
+    /// <param name="now">The current time.</param>
+    /// <param name="output">Receives the resulting frames and signals.</param>
+    /// <returns>The message's id, and the number of contacts it was sent to.</returns>
+    /// <exception cref="ArgumentException">The type or the payload is too long.</exception>
+    public (MessageId Id, int SentTo) BroadcastAcknowledged(
+        string type, ReadOnlyMemory<byte> payload, TimeSpan limit, Instant now, IPeerOutput output)
     {
-        if (IsAlone)
-            SendAllPacks(now, output);
+        var body = Messages.Compose(type, payload, target: null, now);
+        return _features.Outbox.Publish(body, BroadcastPlan.Tree, limit, _features.BeginTurn(now, output));
     }
+
+    /// <summary>Sends a message to one peer. A <see cref="SendCompleted"/> signal follows.</summary>
+    /// <returns>The message's id.</returns>
+    /// <exception cref="ArgumentException">The type or the payload is too long.</exception>
+    public MessageId Send(in PeerId target, string type, ReadOnlyMemory<byte> payload, Instant now, IPeerOutput output, string? clientId = null)
+    {
+        var body = Messages.Compose(type, payload, target, now, clientId);
+        var turn = _features.BeginTurn(now, output);
+
+        // The receiver should get earlier broadcasts first, as far as their ways allow.
+        _features.Outbox.SendAllPacks(turn);
+        _features.Sender.Send(body, turn);
+        return body.Id;
+    }
+
+    /// <summary>
+    /// Changes the strategy, or lets it follow the size of the network. Broadcasts under way continue with the plan they name,
+    /// and links stay open for one repair window, so nothing is lost or delivered twice. If the strategy changes, a
+    /// <see cref="StrategyChanged"/> signal follows.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The peer cannot be dialled, so it always stays a leaf.</exception>
+    public void SwitchStrategy(RoutingStrategy wanted, Instant now, IPeerOutput output)
+    {
+        if (!Self.IsDialable)
+        {
+            throw new InvalidOperationException(
+                "This peer has no address that others can dial, so it stays a leaf and follows the strategy of its supernodes.");
+        }
+
+        _features.Strategy.Follow(wanted, _membership.Seeds, _features.BeginTurn(now, output));
+    }
+
+    /// <summary>Looks up the peers closest to an id. A <see cref="LookupCompleted"/> signal follows.</summary>
+    /// <returns>The lookup's number.</returns>
+    public uint FindNode(in PeerId target, IPeerOutput output) =>
+        _lookups.Start(LookupPurpose.Application, target, _settings.Kademlia.K, _neighbours, output);
+
+    /// <summary>Searches for the supernodes that a leaf is attached to. A <see cref="LocateCompleted"/> signal follows.</summary>
+    /// <returns>The search's number.</returns>
+    public uint Locate(in PeerId leaf, Instant now, IPeerOutput output) => _features.Records.Locate(leaf, _features.BeginTurn(now, output));
+
+    /// <summary>Asks the peers closest to a claim's key to keep the claim. A <see cref="ClaimCompleted"/> signal follows.</summary>
+    /// <returns>The request's number.</returns>
+    /// <exception cref="ArgumentException">The claim has ended, or ends too late.</exception>
+    public uint MakeClaim(Claim claim, Instant now, IPeerOutput output)
+    {
+        ArgumentNullException.ThrowIfNull(claim);
+        return _features.Claims.Make(claim, _features.BeginTurn(now, output));
+    }
+
+    /// <summary>Asks the peers closest to a key for the claims of that key. A <see cref="ClaimCompleted"/> signal follows.</summary>
+    /// <returns>The request's number.</returns>
+    public uint FindClaims(in PeerId key, Instant now, IPeerOutput output) => _features.Claims.Find(key, _features.BeginTurn(now, output));
+
+    /// <summary>Keeps claims again that this peer kept before a restart. Those that have ended, and those for which there is no room, are left out.</summary>
+    /// <param name="claims">The claims.</param>
+    /// <param name="now">The current time.</param>
+    public void RestoreClaims(IReadOnlyCollection<Claim> claims, Instant now)
+    {
+        ArgumentNullException.ThrowIfNull(claims);
+        _features.RestoreClaims(claims, now);
+    }
+
+    /// <summary>Processes a frame from a link that may authenticate its sender.</summary>
+    internal FrameVerdict Receive(Contact from, Frame frame, LinkTrust trust, Instant now, IPeerOutput output) =>
+        _dispatcher.Receive(from, frame, trust, now, output);
+
+    /// <inheritdoc cref="BroadcastPublisher.RoomWithin"/>
+    internal PublishRoom RoomToPublish(PublishSettings limits) => _features.Broadcasts.Publisher.RoomWithin(limits);
+
+    /// <summary>
+    /// Broadcasts a message through the send buffer, unless it is too long for that. The host calls <see cref="SendPack(Instant,
+    /// IPeerOutput)"/> from <see cref="PackDueAt"/> on, when its links have room. It unpacks for peers whose hello lacks <see
+    /// cref="LinkAbilities.Packs"/>. The payload must not change afterwards.
+    /// </summary>
+    /// <returns>The message with its number.</returns>
+    /// <exception cref="ArgumentException">The type or the payload is too long.</exception>
+    internal EnvelopeBody BroadcastPacked(string type, ReadOnlyMemory<byte> payload, string? clientId, Instant now, IPeerOutput output)
+    {
+        var message = Messages.Compose(type, payload, target: null, now, clientId);
+        if (Messages.MayBuffer(type, payload))
+            Buffer(message);
+        else
+            _features.Outbox.Publish(message, _features.BeginTurn(now, output));
+
+        return message;
+    }
+
+    /// <summary>The same for a message that the host has numbered, in this life of the peer or an earlier one.</summary>
+    internal void Buffer(EnvelopeBody message) => _features.Broadcasts.Publisher.Buffer(message);
+
+    /// <summary>Sends the next pack. The send buffer must not be empty.</summary>
+    internal void SendPack(Instant now, IPeerOutput output) => _features.Outbox.SendPack(_features.BeginTurn(now, output));
+
+    /// <summary>Empties the send buffer, whatever is under way.</summary>
+    internal void SendAllPacks(Instant now, IPeerOutput output) => _features.Outbox.SendAllPacks(_features.BeginTurn(now, output));
+
+    /// <inheritdoc cref="PeerDispatcher.BeforeLinkOpens"/>
+    internal void BeforeLinkOpens(Instant now, IPeerOutput output) => _dispatcher.BeforeLinkOpens(now, output);
 
     /// <inheritdoc cref="ClosedCluster.OnLinkUp"/>
     internal void OnLinkUp(Contact neighbour, LinkTrust trust, LinkAbilities abilities, Instant now, IPeerOutput output) =>
-        _signatures?.Cluster?.OnLinkUp(Self, neighbour, trust, abilities, QuietTurn(now, output));
+        _authentication.Signatures?.Cluster?.OnLinkUp(Self, neighbour, trust, abilities, _features.QuietTurn(now, output));
 
     /// <inheritdoc cref="ClosedCluster.OnLogStarted"/>
-    internal void OnLogStarted(Instant now, IPeerOutput output) => _signatures?.Cluster?.OnLogStarted(Self, QuietTurn(now, output));
-
-    /// <summary>Begins a turn that may move the features' deadlines.</summary>
-    private Turn BeginTurn(Instant now, IPeerOutput output)
-    {
-        _featuresDue = null;
-        return QuietTurn(now, output);
-    }
-
-    /// <summary>Begins a turn that may not reach any feature. Its output holds back this peer's messages until they are signed.</summary>
-    private Turn QuietTurn(Instant now, IPeerOutput output) => new(_neighbours, now, _signer?.Through(output) ?? output);
-
-    /// <summary>Updates this component's view of the table, the links, failures, the role and the strategy.</summary>
-    private void UpdateView(PeerSignal signal, Turn turn)
-    {
-        switch (signal)
-        {
-            case SnapshotPublished snapshot:
-                _neighbours.Table = snapshot.Neighbours;
-                break;
-            case LinkOpened opened:
-                BeforeLinkOpens(turn.Now, turn.Output);
-                _neighbours.Opened(opened.Contact);
-                _verifier?.Met(opened.Contact);
-                _strategy.Mesh?.StopWaitingFor(opened.Contact.Id);
-                break;
-            case LinkClosed closed:
-                _neighbours.Closed(closed.Contact.Id);
-                _strategy.Mesh?.StopWaitingFor(closed.Contact.Id);
-                break;
-            case SendFailed failed:
-                _strategy.Mesh?.StopWaitingFor(failed.Contact.Id);
-                break;
-            case LookupCompleted lookup:
-                _lookups.Conditions.Completed(lookup.Result);
-                break;
-            case RolePublished role:
-                _neighbours.Role = role.Snapshot;
-                break;
-            case SelfChanged changed:
-                Self = changed.Self;
-                break;
-            case StrategyChosen chosen when _strategy.IsAutomatic:
-                _strategy.Change(chosen.Strategy, chosen.NetworkSize, turn);
-                break;
-        }
-    }
+    internal void OnLogStarted(Instant now, IPeerOutput output) =>
+        _authentication.Signatures?.Cluster?.OnLogStarted(Self, _features.QuietTurn(now, output));
 }

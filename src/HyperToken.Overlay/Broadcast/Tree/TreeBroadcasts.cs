@@ -1,4 +1,3 @@
-using HyperToken.Overlay.Broadcast.Chunks;
 using HyperToken.Overlay.Broadcast.Repair;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Peer;
@@ -9,22 +8,19 @@ namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
 /// The tree plan at one peer (docs/broadcast.md). A peer that receives a payload with height h serves its own buckets below h:
-/// it divides them into subtrees and sends the message to one delegate in each. Every payload is acknowledged, and silent
-/// delegates are replaced.
+/// it divides them into subtrees and sends the message to one delegate in each. This class acknowledges payloads and answers the
+/// requests of their senders. <see cref="SubtreeTracker"/> handles the responses of the delegates.
 /// </summary>
-internal sealed partial class TreeBroadcasts
+internal sealed class TreeBroadcasts
 {
     private const byte MaxHops = 64;
 
     private readonly MessageMemory _memory;
     private readonly PeerCounters _counters;
     private readonly Delegator _delegator;
-    private readonly AnswerTimeouts _timeouts;
-    private readonly SubtreeTimers _timers = new();
-    private readonly SubtreeFailover _failover;
-    private readonly ReachReports _reach = new();
+    private readonly ForwardLoad _load;
     private readonly Aftercare _aftercare;
-    private readonly SubtreeChecks _checks;
+    private readonly bool _delaysAcks;
 
     public TreeBroadcasts(
         TreeSettings settings,
@@ -33,36 +29,32 @@ internal sealed partial class TreeBroadcasts
         RandomSource random,
         PeerCounters counters,
         SubtreeSplit split,
-        PublishWindow window,
-        OwnChunks chunks)
+        OwnBroadcasts own,
+        bool delaysAcks)
     {
-        Own = new OwnBroadcasts(window, chunks);
+        Own = own;
         _aftercare = new Aftercare(memory.Keeps);
         _memory = memory;
         _counters = counters;
-        _timeouts = new AnswerTimeouts(settings);
-        _failover = new SubtreeFailover(settings, _timeouts, _timers, random, counters);
-        _delegator = new Delegator(settings, meshFanOut, memory, split, _timeouts, _failover, random, counters);
-        _checks = new SubtreeChecks(settings, _timeouts, Scores, random, counters);
+        _delaysAcks = delaysAcks;
+        Timeouts = new AnswerTimeouts(settings);
+
+        var timers = new SubtreeTimers();
+        var failover = new SubtreeFailover(settings, Timeouts, timers, random, counters);
+        var checks = new SubtreeChecks(settings, Timeouts, memory.Scores, random, counters);
+        _load = failover.Load;
+        _delegator = new Delegator(settings, meshFanOut, memory, split, Timeouts, failover, random, counters);
+        Subtrees = new SubtreeTracker(memory, Timeouts, timers, failover, _delegator, checks, own, counters, delaysAcks);
     }
 
-    /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
-    public Instant NextDeadline => Instant.EarliestOf(_timers.NextDeadline, _reach.NextDeadline, _checks.NextDeadline);
+    /// <summary>The round-trip estimates for this peer's contacts.</summary>
+    public AnswerTimeouts Timeouts { get; }
 
-    /// <summary>The estimates for this peer's contacts.</summary>
-    public AnswerTimeouts Timeouts => _timeouts;
-
-    /// <inheritdoc cref="MessageMemory.Scores"/>
-    public NeighbourScores Scores => _memory.Scores;
-
-    /// <summary>The number of unserved subtrees over all messages.</summary>
-    public int OpenSubtrees => _failover.Open;
+    /// <summary>The subtrees that this peer has delegated.</summary>
+    public SubtreeTracker Subtrees { get; }
 
     /// <summary>The messages of this peer that others have yet to acknowledge.</summary>
     public OwnBroadcasts Own { get; }
-
-    /// <summary>Whether acknowledgements may wait, here and at the neighbours.</summary>
-    public bool DelaysAcks { get; set; }
 
     /// <summary>Publishes a message of this peer.</summary>
     /// <param name="held">The message.</param>
@@ -84,7 +76,7 @@ internal sealed partial class TreeBroadcasts
         }
 
         if (reachLimit is { } limit)
-            _reach.Begin(TreeMessage.Of(held, header), turn.Now + limit, turn.Output);
+            Subtrees.CountReach(TreeMessage.Of(held, header), turn.Now + limit, turn.Output);
 
         return subtrees;
     }
@@ -108,7 +100,7 @@ internal sealed partial class TreeBroadcasts
     {
         // Acknowledge before forwarding, because the sender measures the round trip.
         if (!header.WantsReach)
-            Acknowledge(from, header.Id, header.Height, reached: 1, turn, DelaysAcks && !held.IsChunk && from.Mode != ContactMode.Leaf);
+            Acknowledge(from, header.Id, header.Height, reached: 1, turn, _delaysAcks && !held.IsChunk && from.Mode != ContactMode.Leaf);
 
         if (header.TimeToLive == 0)
             _counters.Expired += held.Count;
@@ -129,7 +121,8 @@ internal sealed partial class TreeBroadcasts
     /// </summary>
     public void OnDuplicatePayload(HeldMessage held, Contact from, in HopHeader header, Turn turn)
     {
-        Acknowledge(from, header.Id, header.Height, ReachTally.Find(held, from, header.Height) is { } message ? ReachTally.ReportedCount(message) : 0, turn);
+        var reached = ReachTally.Find(held, from, header.Height) is { } message ? ReachTally.ReportedCount(message) : 0;
+        Acknowledge(from, header.Id, header.Height, reached, turn);
         if (header.TimeToLive > 0)
             _delegator.ServeDifference(held, header.Next(), header.Height, turn);
     }
@@ -148,54 +141,47 @@ internal sealed partial class TreeBroadcasts
         _delegator.OfferToNearest(held, header, turn);
     }
 
-    /// <summary>Records that a contact is alive, because it has sent something.</summary>
-    public void MarkAlive(Contact contact) => _timeouts.MarkAlive(contact);
-
-    /// <summary>Does everything that is due.</summary>
-    public void Advance(Turn turn)
+    /// <summary>Answers an offer.</summary>
+    public void OnOffer(Contact from, OfferFrame offer, Turn turn)
     {
-        while (_timers.TryTake(turn.Now, out var task))
+        // Without the second condition, a delegate that forwards only the last message of each pack would pass every check.
+        if (_memory.Find(offer.Id) is not { } held || _memory.LacksRestOfPack(held))
         {
-            _failover.TimedOut(task, turn);
-            if (task.IsSilent)
-                Own.Progressed(task.Message, hasAnswered: false, turn.Now);
-            ReportIfClosed(task, turn);
+            turn.Send(from, new WantFrame(offer.Id));
+            return;
         }
 
-        _reach.Advance(turn);
-        _checks.Advance(turn);
-    }
-
-    private TreeMessage? MessageOf(MessageId id) => _memory.Find(id)?.Work as TreeMessage;
-
-    private void ReportIfClosed(SubtreeTask task, Turn turn)
-    {
-        if (!task.IsOpen)
-            ReportProgress(task.Message, hasAnswered: false, turn);
-    }
-
-    private void CloseSubtree(SubtreeTask task, Turn turn)
-    {
-        _failover.Close(task);
-        ReportProgress(task.Message, hasAnswered: true, turn);
+        // A repeated offer from a parent that waits for the count: either the count or the request to keep waiting was lost.
+        if (ReachTally.Find(held, from, offer.Height) is not { } message)
+            turn.Send(from, new HaveFrame(offer.Id, held.Served));
+        else if (ReachTally.ReportedCount(message) is { } sum)
+            turn.Send(from, new DoneFrame(offer.Id, offer.Height, sum));
+        else
+            Acknowledge(from, offer.Id, offer.Height, reached: null, turn);
     }
 
     /// <summary>
-    /// Once all subtrees of a message are served, reports the number of reached peers if that is wanted, and frees the state.
+    /// Serves a subtree for another peer that found nobody there. It only makes offers, because most of the subtree may be served
+    /// already.
     /// </summary>
-    private void ReportProgress(TreeMessage message, bool hasAnswered, Turn turn)
+    public void OnServe(Contact from, ServeFrame serve, Turn turn)
     {
-        Own.Progressed(message, hasAnswered, turn.Now);
-        if (message.Open > 0)
+        if (_memory.Find(serve.Id) is not { } held)
+        {
+            _counters.LateAnswers++;
             return;
+        }
 
-        Own.OnAllServed(message, turn.Now);
-        if (message.Reach is null)
-            message.Held.Work = null;
-        else
-            _reach.OnAllServed(message, turn.Output);
+        var subtree = new Subtree(serve.Point, serve.Length);
+        var header = (held.Work as TreeMessage)?.Header ?? new HopHeader(serve.Id, BroadcastPlan.Tree, MaxHops / 2, held.Hops).Next();
+        header = header with { Scope = held.Scope };
+        Acknowledge(from, serve.Id, subtree.Height, reached: 0, turn);
+        if (subtree.Contains(turn.Neighbours.Table.Self))
+            _delegator.ServeDifference(held, header, subtree.Height, turn);
+        else if (_delegator.ServeElsewhere(held, header, subtree, turn) is { } task)
+            Subtrees.ReportIfClosed(task, turn);
     }
 
     private void Acknowledge(Contact to, MessageId id, ushort height, uint? reached, Turn turn, bool mayWait = false) =>
-        turn.Send(to, new AckFrame(id, height, _failover.Load.Read(turn.Now), reached) { MayWait = mayWait });
+        turn.Send(to, new AckFrame(id, height, _load.Read(turn.Now), reached) { MayWait = mayWait });
 }

@@ -1,0 +1,178 @@
+using HyperToken.Overlay.Broadcast.Chunks;
+using HyperToken.Overlay.Broadcast.Leaves;
+using HyperToken.Overlay.Broadcast.Packs;
+using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Broadcast.Signatures;
+using HyperToken.Overlay.Broadcast.Tree;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Strategy;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Overlay.Broadcast;
+
+/// <summary>Seals, signs and sends this peer's own broadcasts, and applies flow control to them.</summary>
+internal sealed class BroadcastPublisher(
+    BroadcastSettings settings,
+    MessageMemory memory,
+    TreeBroadcasts tree,
+    Forwarder forwarder,
+    LeafUplink uplink,
+    LargeMessages large,
+    PublishWindow window,
+    RandomSource random,
+    PeerCounters counters)
+{
+    /// <summary>Signs this peer's messages, or null if the peers know each other without signatures.</summary>
+    public MessageSigner? Signer { get; init; }
+
+    /// <summary>Detects overload in a cluster. Null unless acknowledgements are delayed.</summary>
+    public ClusterQueues? Queues { get; init; }
+
+    /// <inheritdoc cref="BroadcastRouter.OwnUnacknowledged"/>
+    public int OwnUnacknowledged => tree.Own.Unacknowledged + uplink.Count + large.Own.Unfinished + Unsent;
+
+    /// <inheritdoc cref="BroadcastRouter.IsWindowFull"/>
+    public bool IsWindowFull => UnderWay >= window.Size || large.Own.IsFull;
+
+    /// <summary>The number of messages in the send buffer.</summary>
+    public int Unsent => memory.Unsent?.Count ?? 0;
+
+    private int UnderWay => tree.Own.UnderWay + uplink.UnderWay;
+
+    /// <summary>The time from which the host should send the next pack. Every input may change it.</summary>
+    public Instant PackDueAt(TimeSpan linger) =>
+        UnderWay < window.Size ? memory.Unsent!.DueAt(linger, Pause(memory.Unsent)) : Instant.Never;
+
+    /// <summary>Publishes a message of this peer.</summary>
+    /// <param name="body">The message.</param>
+    /// <param name="plan">The plan to use.</param>
+    /// <param name="reachLimit">
+    /// Tree and supernode plan: the time after which <see cref="ReachKnown"/> reports how many peers were reached, even if the
+    /// count is incomplete. Null if the count is not wanted.
+    /// </param>
+    /// <param name="turn">The current turn.</param>
+    /// <returns>The number of contacts that the message was sent to.</returns>
+    public int Publish(EnvelopeBody body, BroadcastPlan plan, TimeSpan? reachLimit, Turn turn)
+    {
+        counters.Published++;
+
+        if (large.TryCut(body, plan, reachLimit, turn))
+            return Math.Min(PublishChunks(turn), Math.Max(1, turn.Neighbours.Table.Count));
+
+        return Publish(Seal([body], turn), body.Origin, plan, reachLimit, first: null, turn);
+    }
+
+    /// <summary>Returns how much more the host may broadcast now. This is the one rule of flow control, live and simulated.</summary>
+    public PublishRoom RoomWithin(PublishSettings limits)
+    {
+        var awaited = tree.Own.Awaited;
+        if (large.Own.IsFull || limits.MaxAwaited?.Less(awaited.Envelopes, awaited.Bytes).IsLeft == false)
+            return PublishRoom.None;
+
+        // One pack goes on filling while the window is full, so the busier the network, the more messages share a signature.
+        var room = UnderWay < window.Size ? SendBuffer.Capacity : new PublishRoom(Pack.MaxMessages, Pack.MaxBytes);
+        return room.Less(Unsent, memory.Unsent?.Bytes ?? 0).AtMost(limits.MaxUnacknowledged - OwnUnacknowledged);
+    }
+
+    /// <summary>Adds a message of this peer to the send buffer.</summary>
+    public void Buffer(EnvelopeBody message)
+    {
+        (memory.Unsent ??= new SendBuffer()).Add(message);
+        counters.Published++;
+    }
+
+    /// <summary>Sends the next pack of the send buffer, which must not be empty.</summary>
+    /// <returns>The number of contacts that it was sent to.</returns>
+    public int SendPack(BroadcastPlan plan, Turn turn)
+    {
+        var messages = memory.Unsent!.Take(turn.Now);
+
+        // Other members would take its time in the send buffer for a queue, and pause for each other for ever.
+        if (Queues is not null)
+            messages[0] = messages[0] with { CreatedMicros = turn.Now.Micros };
+
+        return Publish(Seal(messages, turn), messages[0].Origin, plan, reachLimit: null, first: null, turn);
+    }
+
+    /// <summary>Sends the next chunks of this peer's large messages, as many as may be under way.</summary>
+    /// <returns>The number of contacts that a chunk was sent to, each counted once for every chunk.</returns>
+    public int PublishChunks(Turn turn)
+    {
+        var sentTo = 0;
+        while (large.Own.TryNext(out var chunk, out var message))
+        {
+            var held = Seal([chunk], turn);
+
+            // This peer spreads the last chunk itself if the application wants to know how many peers it reaches.
+            var reachLimit = message.IsSent ? message.ReachLimit : null;
+            var first = reachLimit is null && Forwarder.IsAlongTree(message.Plan)
+                ? (message.FirstPeers ??= new FirstPeers(turn.Neighbours.Table, tree.Timeouts, held.Needs, message.Chunks, random)).Next()
+                : null;
+            sentTo += Publish(held, chunk.Origin, message.Plan, reachLimit, first, turn);
+        }
+
+        large.Own.Report(turn.Output);
+        return sentTo;
+    }
+
+    /// <summary>Publishes the messages that this peer still had to hand in to a supernode when it became one itself.</summary>
+    public void PublishHandIns(Turn turn)
+    {
+        foreach (var (held, reachLimit) in uplink.TakeAll(turn.Now))
+            Publish(held, turn.Neighbours.Table.Self, BroadcastPlan.Supernode, reachLimit, first: null, turn);
+    }
+
+    /// <summary>
+    /// How long after the last pack the next one waits for more messages, if it is not full. In a cluster it does so only under overload.
+    /// Elsewhere each pack costs every peer a signature check and a hop of unknown price, which the links here do not feel. So Nagle's rule
+    /// (RFC 896) holds: what is published until the last pack is acknowledged goes together.
+    /// </summary>
+    private TimeSpan Pause(SendBuffer buffer)
+    {
+        var isHeld = buffer.CommitGroup > 0 ? buffer.Count < buffer.CommitGroup : Queues is null && UnderWay > 0;
+        var pause = isHeld ? SendBuffer.AckWait + tree.Timeouts.Lateness : Queues?.PauseFor(buffer) ?? TimeSpan.Zero;
+        return pause < SendBuffer.MaxPause ? pause : SendBuffer.MaxPause;
+    }
+
+    /// <param name="held">The message, or a chunk of a large one.</param>
+    /// <param name="origin">This peer.</param>
+    /// <param name="plan">The plan to use.</param>
+    /// <param name="reachLimit">The time after which the number of reached peers is reported, or null if it is not wanted.</param>
+    /// <param name="first">The peer that spreads a chunk, or null if this peer does.</param>
+    /// <param name="turn">The current turn.</param>
+    private int Publish(HeldMessage held, in PeerId origin, BroadcastPlan plan, TimeSpan? reachLimit, Contact? first, Turn turn)
+    {
+        if (turn.Neighbours.IsLeaf)
+            return uplink.Publish(held, reachLimit, turn);
+
+        var sentTo = forwarder.ToLeaves(held, origin, origin, turn);
+        if (first is not null)
+        {
+            tree.PublishThrough(first, held, plan, turn);
+            return sentTo + 1;
+        }
+
+        if (Forwarder.IsAlongTree(plan))
+            sentTo += tree.Publish(held, plan, reachLimit, turn);
+        else
+            sentTo += forwarder.Gossip(held, new HopHeader(held.Id, plan, (byte)(settings.TimeToLive - 1), 1), origin, from: null, turn);
+
+        // Nobody is going to acknowledge it.
+        if (held.Work is not TreeMessage { IsOwnUnacknowledged: true })
+            large.Own.OnHandedOver(held, turn.Now);
+
+        return sentTo;
+    }
+
+    /// <summary>Chunks are always signed: all of a message share one signature.</summary>
+    private HeldMessage Seal(EnvelopeBody[] messages, Turn turn)
+    {
+        var staysUnsigned = messages[0].Chunk is null && memory.Cluster?.IsAmongMembers(turn.Neighbours) == true;
+        var held = memory.HoldOwn(Envelope.Seal(messages, staysUnsigned ? null : Signer?.Prove(messages)), messages, turn.Now);
+        if (staysUnsigned)
+            held.PostponeSignature();
+
+        return held;
+    }
+}

@@ -1,0 +1,24 @@
+namespace HyperToken.Overlay.Broadcast;
+
+/// <summary>The result of receiving a broadcast frame.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public enum ReceiveOutcome
+{
+    /// <summary>The message was new. It was delivered and forwarded.</summary>
+    Delivered = 0,
+
+    /// <summary>The message was received before, or published by this peer.</summary>
+    Duplicate,
+
+    /// <summary>The envelope is unreadable or does not match the id in the header, which is the sender's fault.</summary>
+    Malformed,
+
+    /// <summary>The message was new and came by repair. It was delivered but not forwarded.</summary>
+    Repaired,
+
+    /// <summary>
+    /// The message was not delivered, because it may have been delivered before and this can no longer be checked. This is
+    /// nobody's fault.
+    /// </summary>
+    Refused,
+}

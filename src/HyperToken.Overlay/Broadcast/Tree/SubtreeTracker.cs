@@ -1,0 +1,195 @@
+using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Overlay.Broadcast.Tree;
+
+/// <summary>
+/// Tracks the subtrees that this peer has delegated. It matches responses and time-outs to their subtree, and reports when all subtrees
+/// of a message are served.
+/// </summary>
+internal sealed class SubtreeTracker(
+    MessageMemory memory,
+    AnswerTimeouts timeouts,
+    SubtreeTimers timers,
+    SubtreeFailover failover,
+    Delegator delegator,
+    SubtreeChecks checks,
+    OwnBroadcasts own,
+    PeerCounters counters,
+    bool delaysAcks)
+{
+    private readonly ReachReports _reach = new();
+
+    /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
+    public Instant NextDeadline => Instant.EarliestOf(timers.NextDeadline, _reach.NextDeadline, checks.NextDeadline);
+
+    /// <summary>The number of unserved subtrees over all messages.</summary>
+    public int OpenSubtrees => failover.Open;
+
+    /// <inheritdoc cref="ReachReports.Begin"/>
+    public void CountReach(TreeMessage message, Instant deadline, IPeerOutput output) => _reach.Begin(message, deadline, output);
+
+    /// <summary>Processes the acknowledgement of a payload or of a request to serve a subtree.</summary>
+    public void OnAck(Contact from, AckFrame ack, Turn turn)
+    {
+        timeouts.Loaded(from, ack.Load);
+        if (MessageOf(ack.Id)?.OpenSubtreeOf(from, ack.Height, isServe: ack.Reached == 0) is not { } task)
+        {
+            counters.LateAnswers++;
+            return;
+        }
+
+        // Measure late acknowledgements too, so that time-outs grow if all answers are slow.
+        if (task is { IsFirstTry: true, IsTimed: true, Phase: SubtreePhase.Sent or SubtreePhase.Offered } && task.Delegate?.Id == from.Id)
+            failover.Measured(from, turn.Now - task.SentAt, turn, mayHaveWaited: delaysAcks);
+
+        if (task.Message.Header.WantsReach && ack.Reached is null)
+        {
+            task.Delegate = from;
+            failover.Await(task, turn);
+            own.Progressed(task.Message, hasAnswered: true, turn.Now);
+        }
+        else
+        {
+            task.Reached = ack.Reached ?? 0;
+            if (task.Delegate?.Id == from.Id && task.Message.Reach is null)
+                checks.Plan(task, turn);
+
+            CloseSubtree(task, turn);
+        }
+    }
+
+    /// <summary>Handles a contact that already has an offered message.</summary>
+    public void OnHave(Contact from, HaveFrame have, Turn turn)
+    {
+        if (checks.TryPass(from, have.Id, turn.Now))
+            return;
+
+        if (MessageOf(have.Id)?.OfferedSubtreeOf(from) is not { } task)
+        {
+            counters.LateAnswers++;
+        }
+        else if (have.Served < task.Height && !task.IsAftercare)
+        {
+            failover.HasLess(task, from, turn);
+            ReportIfClosed(task, turn);
+        }
+        else
+        {
+            CloseSubtree(task, turn);
+        }
+    }
+
+    /// <summary>Handles a delegate that has become a leaf. It has the message, but another peer must serve its subtree.</summary>
+    public void OnDelegateIsLeaf(Contact from, MessageId id, Turn turn)
+    {
+        if (MessageOf(id)?.SubtreeOf(from) is not { } task)
+        {
+            counters.LateAnswers++;
+            return;
+        }
+
+        failover.Unreachable(task, from, turn);
+        ReportIfClosed(task, turn);
+    }
+
+    /// <summary>Handles a contact that needs an offered message.</summary>
+    public void OnWant(Contact from, WantFrame want, Turn turn)
+    {
+        if (checks.TryFail(from, want.Id, turn.Now) is { } lost)
+        {
+            // In a flood the message may have left the memory since.
+            if (memory.Find(want.Id) is not null)
+                delegator.ServeAgain(lost, from, turn);
+
+            return;
+        }
+
+        if (MessageOf(want.Id)?.OfferedSubtreeOf(from) is not { } task)
+        {
+            counters.LateAnswers++;
+            return;
+        }
+
+        failover.Wants(task, from, turn);
+        ReportIfClosed(task, turn);
+    }
+
+    /// <summary>Acknowledged broadcast: processes a delegate's report that its subtree is served.</summary>
+    public void OnDone(Contact from, DoneFrame done, Turn turn)
+    {
+        if (MessageOf(done.Id)?.OpenSubtreeOf(from, done.Height, isServe: false) is not { } task)
+        {
+            counters.LateAnswers++;
+            return;
+        }
+
+        task.Reached = done.Reached;
+        CloseSubtree(task, turn);
+    }
+
+    /// <summary>Handles a frame that could not be sent because the contact is unreachable.</summary>
+    public void OnSendFailed(Contact contact, Frame frame, Turn turn)
+    {
+        var task = frame switch
+        {
+            BroadcastFrame payload => MessageOf(payload.Header.Id)?.OpenSubtreeOf(contact, payload.Header.Height, isServe: false),
+            OfferFrame offer => MessageOf(offer.Id)?.OpenSubtreeOf(contact, offer.Height, isServe: false),
+            ServeFrame serve => MessageOf(serve.Id)?.OpenSubtreeOf(contact, PeerId.Bits - serve.Length, isServe: true),
+            _ => null,
+        };
+        if (task is null)
+            return;
+
+        failover.Unreachable(task, contact, turn);
+        ReportIfClosed(task, turn);
+    }
+
+    /// <summary>Does everything that is due.</summary>
+    public void Advance(Turn turn)
+    {
+        while (timers.TryTake(turn.Now, out var task))
+        {
+            failover.TimedOut(task, turn);
+            if (task.IsSilent)
+                own.Progressed(task.Message, hasAnswered: false, turn.Now);
+            ReportIfClosed(task, turn);
+        }
+
+        _reach.Advance(turn);
+        checks.Advance(turn);
+    }
+
+    /// <summary>Reports progress if the failover has just given up a subtree.</summary>
+    public void ReportIfClosed(SubtreeTask task, Turn turn)
+    {
+        if (!task.IsOpen)
+            ReportProgress(task.Message, hasAnswered: false, turn);
+    }
+
+    private TreeMessage? MessageOf(MessageId id) => memory.Find(id)?.Work as TreeMessage;
+
+    private void CloseSubtree(SubtreeTask task, Turn turn)
+    {
+        failover.Close(task);
+        ReportProgress(task.Message, hasAnswered: true, turn);
+    }
+
+    /// <summary>
+    /// Once all subtrees of a message are served, reports the number of reached peers if that is wanted, and frees the state.
+    /// </summary>
+    private void ReportProgress(TreeMessage message, bool hasAnswered, Turn turn)
+    {
+        own.Progressed(message, hasAnswered, turn.Now);
+        if (message.Open > 0)
+            return;
+
+        own.OnAllServed(message, turn.Now);
+        if (message.Reach is null)
+            message.Held.Work = null;
+        else
+            _reach.OnAllServed(message, turn.Output);
+    }
+}

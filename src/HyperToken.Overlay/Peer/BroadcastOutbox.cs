@@ -1,0 +1,50 @@
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Strategy;
+
+namespace HyperToken.Overlay.Peer;
+
+/// <summary>Sends this peer's broadcasts in the order of their sequence numbers, whether or not they use the send buffer.</summary>
+internal sealed class BroadcastOutbox(
+    PeerSettings settings, BroadcastRouter router, RepairExchange repair, ActiveStrategy strategy, PeerNeighbours neighbours)
+{
+    /// <summary>Nobody waits for the messages of a peer that is alone, such as a single relay. It signs them only to keep them for repair.</summary>
+    private static readonly TimeSpan LingerAlone = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>The number of contacts that the last pack or single broadcast was sent to.</summary>
+    public int LastSentTo { get; private set; }
+
+    /// <summary>Whether this peer signs its messages although it has no neighbour to send them to.</summary>
+    public bool IsAlone => LastSentTo == 0 && router.Publisher.Signer is not null && neighbours is { Linked.Count: 0, Table.Count: 0 };
+
+    /// <summary>The time from which the host should send the next pack. The send buffer must not be empty.</summary>
+    public Instant PackDueAt => router.Publisher.PackDueAt(IsAlone && !settings.HasLogFile ? LingerAlone : settings.Broadcast.Linger);
+
+    /// <summary>Sends the next pack. The send buffer must not be empty.</summary>
+    public void SendPack(Turn turn) => OnPublished(router.Publisher.SendPack(strategy.Plan, turn), turn);
+
+    /// <summary>Empties the send buffer, whatever is under way.</summary>
+    public void SendAllPacks(Turn turn)
+    {
+        while (router.Publisher.Unsent > 0)
+            SendPack(turn);
+    }
+
+    /// <summary>Sends a message at once, by the plan of the current strategy.</summary>
+    public (MessageId Id, int SentTo) Publish(EnvelopeBody body, Turn turn) => Publish(body, strategy.Plan, reachLimit: null, turn);
+
+    public (MessageId Id, int SentTo) Publish(EnvelopeBody body, BroadcastPlan plan, TimeSpan? reachLimit, Turn turn)
+    {
+        // Earlier messages go first, or receivers would have to hold this one back.
+        SendAllPacks(turn);
+        OnPublished(router.Publisher.Publish(body, plan, reachLimit, turn), turn);
+        return (body.Id, LastSentTo);
+    }
+
+    private void OnPublished(int sentTo, Turn turn)
+    {
+        LastSentTo = sentTo;
+        repair.OnNewMessage(turn);
+        router.Archive();
+    }
+}

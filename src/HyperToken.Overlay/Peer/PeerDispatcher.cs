@@ -1,0 +1,208 @@
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Signatures;
+using HyperToken.Overlay.Broadcast.Tree;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Joining;
+using HyperToken.Overlay.Records;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Overlay.Peer;
+
+/// <summary>
+/// Dispatches a peer's frames, signals and deadlines to the parts that handle them, and updates the peer's view of itself and its
+/// neighbours.
+/// </summary>
+internal sealed class PeerDispatcher(
+    Contact self,
+    PeerSettings settings,
+    PeerAuthentication authentication,
+    PeerNeighbours neighbours,
+    PeerFeatures features,
+    Membership membership,
+    LookupStarter lookups)
+{
+    private readonly SeenContacts _seenContacts = new(settings.SeenFlushInterval) { Conditions = lookups.Conditions };
+    private readonly ContactVerifier? _verifier = authentication.Verifier;
+    private readonly SignatureChecks? _signatures = authentication.Signatures;
+
+    // Most frames need these. Direct references avoid a cache miss for each object in between.
+    private readonly PeerCounters _counters = lookups.Counters;
+    private readonly ActiveStrategy _strategy = features.Strategy;
+    private readonly AnswerTimeouts _timeouts = features.Broadcasts.Timeouts;
+
+    /// <summary>The peer's own contact record.</summary>
+    public Contact Self { get; private set; } = self;
+
+    /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
+    public Instant NextDeadline =>
+        Instant.EarliestOf(membership.NextDeadline(neighbours), _seenContacts.NextDeadline, features.NextDeadline);
+
+    public FrameVerdict Receive(Contact from, Frame frame, LinkTrust trust, Instant now, IPeerOutput output)
+    {
+        ArgumentNullException.ThrowIfNull(from);
+        ArgumentNullException.ThrowIfNull(output);
+        var turn = frame is PingFrame or PongFrame or FindNodeFrame or FindNodeReplyFrame
+            ? features.QuietTurn(now, output)
+            : features.BeginTurn(now, output);
+        var verified = _verifier is null ? frame : _verifier.Check(from, frame, now);
+        if (verified is null)
+            return FrameVerdict.Forged;
+
+        var verdict = Dispatch(from, verified, trust, turn);
+        if (verdict == FrameVerdict.Malformed)
+            return verdict;
+
+        if (_signatures?.TakeDoubted(now) is { } origin)
+            FetchRecord(origin, from, output);
+
+        _counters.FramesReceived++;
+        _timeouts.MarkAlive(from);
+        _seenContacts.OnFrame(from, frame, isServer: Self.Mode == ContactMode.Server, turn);
+        return verdict;
+    }
+
+    public void Handle(PeerSignal signal, Instant now, IPeerOutput output)
+    {
+        var turn = features.QuietTurn(now, output);
+        UpdateView(signal, turn);
+        membership.Handle(signal, turn);
+        features.OnSignal(signal, turn);
+    }
+
+    public void Advance(Instant now, IPeerOutput output)
+    {
+        var turn = features.QuietTurn(now, output);
+        _seenContacts.Advance(turn);
+        membership.Advance(turn);
+        features.Advance(turn);
+    }
+
+    /// <summary>
+    /// Empties the send buffer of a peer that is alone: its first neighbour should not get what was said before its time.
+    /// </summary>
+    public void BeforeLinkOpens(Instant now, IPeerOutput output)
+    {
+        if (features.Outbox.IsAlone)
+            features.Outbox.SendAllPacks(features.BeginTurn(now, output));
+    }
+
+    private FrameVerdict Dispatch(Contact from, Frame frame, LinkTrust trust, Turn turn)
+    {
+        switch (frame)
+        {
+            case BroadcastFrame broadcast:
+                return DispatchPayload(from, broadcast, trust, turn);
+            case PingFrame ping:
+                turn.Send(from, new PongFrame(ping.Request));
+                break;
+            case PongFrame pong:
+                turn.Signal(new PingAnswered(from, pong.Request));
+                break;
+            case FindNodeFrame { Request: FindNodeFrame.RecordRequest } find when _verifier?.Find(find.Target) is { } record:
+                turn.Send(from, new FindNodeReplyFrame(find.Request, [record]));
+                break;
+            case FindNodeFrame find:
+                if (_strategy.Mesh is null)
+                    turn.Signal(new QueryReceived(from, find.Request, find.Target, find.Count));
+                else
+                    turn.Send(from, MeshLinks.AnswerTo(from, find, neighbours));
+                break;
+            case FindNodeReplyFrame reply:
+                turn.Signal(new QueryAnswered(from, reply.Request, reply.Contacts));
+                _strategy.Mesh?.Want(reply.Contacts, turn);
+                break;
+            case RegisterFrame when !from.IsDialable && _strategy.TryStartRole():
+                turn.Signal(new RoleStarted(membership.Seeds, _strategy.Current, IsServer: true));
+                turn.Signal(new RoleFrameReceived(from, frame));
+                break;
+            case RegisterFrame or RegisteredFrame or DetachFrame or AnnounceFrame or InviteFrame or CandidateFrame or ConfirmFrame
+                when _strategy.HasRole:
+                turn.Signal(new RoleFrameReceived(from, frame));
+                break;
+            case HelloFrame:
+                _signatures?.Cluster?.OnSecondHello();
+                break;
+            case GoodbyeFrame:
+                OnGoodbye(from, turn);
+                break;
+            default:
+                return features.FeatureOf(frame)?.OnFrame(from, frame, turn) == false ? FrameVerdict.Malformed : FrameVerdict.Accepted;
+        }
+
+        return FrameVerdict.Accepted;
+    }
+
+    /// <summary>The link closes in order after a goodbye, so nothing else would tell a leaf that its supernode is gone.</summary>
+    private void OnGoodbye(Contact from, Turn turn)
+    {
+        turn.Signal(new ContactFailed(from, Refused: true));
+        if (neighbours.Role is not { IsLeaf: true } role)
+            return;
+
+        // The next broadcast may come before the role has published the change.
+        neighbours.Role = role.WithoutSupernode(from.Id);
+        turn.Signal(new RoleFrameReceived(from, GoodbyeFrame.Instance));
+        features.Broadcasts.OnSupernodeLeft(from, turn);
+    }
+
+    /// <summary>Asks a neighbour and the peers around an id for its record. The verifier keeps the newest that they answer with.</summary>
+    private void FetchRecord(in PeerId id, Contact neighbour, IPeerOutput output)
+    {
+        output.Send(neighbour, new FindNodeFrame(FindNodeFrame.RecordRequest, id, Count: 1));
+        lookups.Start(LookupPurpose.Maintenance, id, settings.Kademlia.RefreshWidth, neighbours, output);
+    }
+
+    /// <summary>Treats a repaired broadcast like a new one, because other peers may still lack it too.</summary>
+    private FrameVerdict DispatchPayload(Contact from, BroadcastFrame frame, LinkTrust trust, Turn turn)
+    {
+        var outcome = features.Broadcasts.Receiver.OnPayload(from, frame, trust, turn);
+        features.Broadcasts.ReportDistrusted(turn);
+        switch (outcome)
+        {
+            case ReceiveOutcome.Delivered or ReceiveOutcome.Repaired:
+                features.Repair.OnNewMessage(turn);
+                features.Broadcasts.Archive();
+                return FrameVerdict.NewPayload;
+            case ReceiveOutcome.Duplicate or ReceiveOutcome.Refused:
+                return FrameVerdict.DuplicatePayload;
+            default:
+                return FrameVerdict.Malformed;
+        }
+    }
+
+    /// <summary>Updates this component's view of the table, the links, failures, the role and the strategy.</summary>
+    private void UpdateView(PeerSignal signal, Turn turn)
+    {
+        switch (signal)
+        {
+            case SnapshotPublished snapshot:
+                neighbours.Table = snapshot.Neighbours;
+                break;
+            case LinkOpened opened:
+                BeforeLinkOpens(turn.Now, turn.Output);
+                neighbours.Opened(opened.Contact);
+                _verifier?.Met(opened.Contact);
+                _strategy.Mesh?.StopWaitingFor(opened.Contact.Id);
+                break;
+            case LinkClosed closed:
+                neighbours.Closed(closed.Contact.Id);
+                _strategy.Mesh?.StopWaitingFor(closed.Contact.Id);
+                break;
+            case SendFailed failed:
+                _strategy.Mesh?.StopWaitingFor(failed.Contact.Id);
+                break;
+            case LookupCompleted lookup:
+                lookups.Conditions.Completed(lookup.Result);
+                break;
+            case RolePublished role:
+                neighbours.Role = role.Snapshot;
+                break;
+            case SelfChanged changed:
+                Self = changed.Self;
+                break;
+            case StrategyChosen chosen when _strategy.IsAutomatic:
+                _strategy.Change(chosen.Strategy, chosen.NetworkSize, turn);
+                break;
+        }
+    }
+}

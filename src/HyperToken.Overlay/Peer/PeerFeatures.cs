@@ -1,0 +1,208 @@
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Broadcast.Repair;
+using HyperToken.Overlay.Broadcast.Signatures;
+using HyperToken.Overlay.Claims;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Records;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Overlay.Peer;
+
+/// <summary>
+/// Creates and connects a peer's features, and caches their earliest deadline. A new feature needs a property like <see cref="Claims"/>
+/// and a line in <see cref="FeatureOf"/>. It also needs a line in <see cref="IsRelevant"/> if it uses a signal that is filtered out there.
+/// </summary>
+internal sealed class PeerFeatures
+{
+    private readonly PeerNeighbours _neighbours;
+    private readonly MessageSigner? _signer;
+    private readonly PeerSettings _settings;
+    private readonly LookupStarter _lookups;
+
+    // These start on first use, because most simulated peers never need them.
+    private ChunkSender? _sender;
+    private ClaimExchange? _claims;
+
+    private IPeerFeature[] _features;
+
+    // Null if it may have changed. In a quiet network most frames are pings and lookups, which do not change it.
+    private Instant? _deadline;
+
+    public PeerFeatures(
+        Contact self,
+        PeerSettings settings,
+        ulong incarnation,
+        KeyPair? keys,
+        PeerAuthentication authentication,
+        PeerNeighbours neighbours,
+        LookupStarter lookups,
+        MessageMemory memory,
+        SeenCache seen,
+        RandomSource random,
+        PeerScratch scratch)
+    {
+        _settings = settings;
+        _neighbours = neighbours;
+        _lookups = lookups;
+        _signer = authentication.Signer;
+
+        var counters = lookups.Counters;
+        Broadcasts = new BroadcastRouter(
+            settings.Broadcast, memory, random, counters, scratch, settings.Supernode, _signer, settings.DelaysAcks, OnConflict);
+        Repair = new RepairExchange(settings.Broadcast, memory, Broadcasts.Partial, random, counters, scratch);
+        Records = new RecordExchange(self.Id, settings, incarnation, keys, random, lookups, counters, OnLeafLocated)
+        {
+            Verifier = authentication.Verifier,
+            Plans = self.Plans,
+        };
+        Routes = new DirectRouter(self.Id, settings, seen, counters) { Signer = _signer, Signatures = authentication.Signatures };
+        _features = [Broadcasts, Repair, Routes, Records];
+
+        Strategy = new ActiveStrategy(settings, counters, lookups, Records, Routes);
+        Messages = new OwnMessages(self.Id, incarnation, settings.Broadcast);
+        Outbox = new BroadcastOutbox(settings, Broadcasts, Repair, Strategy, neighbours);
+    }
+
+    public BroadcastRouter Broadcasts { get; }
+
+    public RepairExchange Repair { get; }
+
+    public DirectRouter Routes { get; }
+
+    public RecordExchange Records { get; }
+
+    public ActiveStrategy Strategy { get; }
+
+    public OwnMessages Messages { get; }
+
+    public BroadcastOutbox Outbox { get; }
+
+    public ChunkSender Sender => _sender ??= Start(new ChunkSender(_settings.Broadcast, Routes, Records));
+
+    public ClaimExchange Claims => _claims ??= Start(
+        new ClaimExchange(_neighbours.Table.Self, _settings.Claims, _lookups, _lookups.Counters, BroadcastConflict)
+        {
+            TimeOrigin = TimeOrigin,
+        });
+
+    /// <summary>The same as <see cref="Claims"/>, but null before its first use.</summary>
+    public ClaimExchange? ClaimsIfStarted => _claims;
+
+    /// <inheritdoc cref="PeerComponent.TimeOrigin"/>
+    public DateTimeOffset TimeOrigin
+    {
+        get;
+        set
+        {
+            field = value;
+            if (_claims is not null)
+                (_claims.TimeOrigin, _deadline) = (value, null);
+        }
+    } = DateTimeOffset.UnixEpoch;
+
+    /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
+    public Instant NextDeadline => _deadline ??= EarliestDeadline();
+
+    /// <summary>Begins a turn that may move the features' deadlines.</summary>
+    public Turn BeginTurn(Instant now, IPeerOutput output)
+    {
+        _deadline = null;
+        return QuietTurn(now, output);
+    }
+
+    /// <summary>Begins a turn that may not reach any feature. Its output holds back this peer's messages until they are signed.</summary>
+    public Turn QuietTurn(Instant now, IPeerOutput output) => new(_neighbours, now, _signer?.Through(output) ?? output);
+
+    /// <summary>Returns the feature that handles a frame, or null.</summary>
+    public IPeerFeature? FeatureOf(Frame frame) => frame switch
+    {
+        BroadcastFrame or AckFrame or OfferFrame or HaveFrame or WantFrame or ServeFrame or DoneFrame => Broadcasts,
+        DigestFrame or FetchFrame => Repair,
+        RouteFrame or RouteResultFrame => Routes,
+        StoreFrame or StoreReplyFrame or FindRecordFrame or FindRecordReplyFrame => Records,
+        KeepClaimFrame or FindClaimsFrame or KeptClaimsFrame or ClaimDigestFrame => Claims,
+        _ => null,
+    };
+
+    public void OnSignal(PeerSignal signal, Turn turn)
+    {
+        if (!IsRelevant(signal))
+            return;
+
+        _deadline = null;
+        if (signal is SendFailed { Frame: { } frame } failed)
+            FeatureOf(frame)?.OnSendFailed(failed.Contact, frame, turn);
+
+        foreach (var feature in _features)
+            feature.OnSignal(signal, turn);
+    }
+
+    public void Advance(Turn turn)
+    {
+        if (_deadline > turn.Now)
+            return;
+
+        _deadline = null;
+        _signer?.Advance(turn.Now, turn.Output);
+        foreach (var feature in _features)
+            feature.Advance(turn);
+
+        Broadcasts.ReportDistrusted(turn);
+    }
+
+    /// <inheritdoc cref="PeerComponent.RestoreClaims"/>
+    public void RestoreClaims(IReadOnlyCollection<Claim> claims, Instant now)
+    {
+        _deadline = null;
+        if (claims.Count > 0)
+            Claims.Restore(claims, now);
+    }
+
+    private void OnLeafLocated(LocateResult located, Turn turn)
+    {
+        turn.Signal(new LeafLocated(located));
+        Routes.OnLeafLocated(located, turn);
+        _sender?.OnLeafLocated(located, turn);
+    }
+
+    private void OnConflict(EnvelopeBody broadcast, Turn turn) => Claims.OnConflict(broadcast, turn);
+
+    private void BroadcastConflict(byte[] payload, Turn turn)
+    {
+        if (payload.Length > _settings.Broadcast.MaxPayloadBytes)
+        {
+            _lookups.Counters.ClaimConflictsUntold++;
+            return;
+        }
+
+        var body = Messages.Compose(ClaimConflict.MessageType, payload, target: null, turn.Now);
+        Outbox.Publish(body, BeginTurn(turn.Now, turn.Output));
+    }
+
+    private TFeature Start<TFeature>(TFeature feature)
+        where TFeature : IPeerFeature
+    {
+        _features = [.. _features, feature];
+        return feature;
+    }
+
+    /// <summary>
+    /// Leaves out the signals that joining raises by the hundred, so that the features' deadlines need not be computed again. Only claims
+    /// want to hear of new contacts and links.
+    /// </summary>
+    private bool IsRelevant(PeerSignal signal) => signal switch
+    {
+        SnapshotPublished or TableSettled or LookupCompleted { Purpose: LookupPurpose.Maintenance } => false,
+        ContactAdded or LinkOpened => _claims is not null,
+        _ => true,
+    };
+
+    private Instant EarliestDeadline()
+    {
+        var earliest = _signer?.NextDeadline ?? Instant.Never;
+        foreach (var feature in _features)
+            earliest = Instant.Min(earliest, feature.NextDeadline);
+
+        return earliest;
+    }
+}
