@@ -2,7 +2,6 @@ using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
-using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Supernode;
 
@@ -11,8 +10,11 @@ namespace HyperToken.Overlay.Supernode;
 /// leaves of a supernode, and the change from one role to the other.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class SupernodeComponent
+public sealed class SupernodeComponent
 {
+    /// <summary>The number of supernodes from the table that a former candidate turns to.</summary>
+    private const int MaxFallbacks = 3;
+
     private readonly SupernodeSettings _settings;
     private readonly AutoSettings _auto;
     private readonly RandomSource _random;
@@ -21,9 +23,8 @@ public sealed partial class SupernodeComponent
     private readonly SupernodeDirectory _directory = new();
     private readonly LeafDuties _leaf;
     private readonly SupernodeDuties _supernode;
-    private readonly ReliabilityMeter _reliability = new();
-    private BandwidthMeter? _bandwidth;
-    private Instant _startedAt;
+    private readonly ScoreMeter _meter;
+    private readonly RoleDispatcher _dispatcher;
     private Instant _nextHeartbeat = Instant.Never;
     private Instant _nextEvaluation = Instant.Never;
     private Instant _linksStayUntil;
@@ -45,6 +46,8 @@ public sealed partial class SupernodeComponent
         _neighbours = new PeerNeighbours(NeighbourSnapshot.Empty(self.Id, settings.Kademlia.K)) { Region = self.Region };
         _leaf = new LeafDuties(_settings, _own, _neighbours, _directory, random);
         _supernode = new SupernodeDuties(_settings, _own, _neighbours, _directory, random);
+        _meter = new ScoreMeter(_settings);
+        _dispatcher = new RoleDispatcher(_settings, _own, _leaf, _supernode, _meter.Reliability);
     }
 
     /// <summary>The peer's own contact record.</summary>
@@ -57,7 +60,7 @@ public sealed partial class SupernodeComponent
     public float Score => _own.Score;
 
     /// <summary>The estimated number of peers in the network, or 0 if it is unknown.</summary>
-    public int EstimatedSize => Role == PeerRole.Supernode ? (int)_supernode.Census().Peers : _leaf.Supernodes.NetworkSize;
+    public int EstimatedSize => _dispatcher.EstimatedSize;
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => Instant.Min(
@@ -67,6 +70,12 @@ public sealed partial class SupernodeComponent
     /// <summary>The contacts and links that this component knows.</summary>
     internal PeerNeighbours Neighbours => _neighbours;
 
+    /// <summary>
+    /// Whether the strategy has roles. Otherwise every peer is a server in all routing tables, and still accepts leaves from peers
+    /// that have not changed their strategy yet.
+    /// </summary>
+    private bool HasRoles => StrategyPlans.HasRoles(_strategy);
+
     /// <summary>Processes a signal that <see cref="PeerWiring"/> addresses to the role.</summary>
     public void Handle(PeerSignal signal, Instant now, IPeerOutput output)
     {
@@ -75,7 +84,7 @@ public sealed partial class SupernodeComponent
         switch (signal)
         {
             case RoleFrameReceived received:
-                OnFrame(received.From, received.Frame, turn);
+                _dispatcher.OnFrame(received.From, received.Frame, HasRoles, turn);
                 break;
             case SnapshotPublished published:
                 _neighbours.Table = published.Neighbours;
@@ -86,7 +95,7 @@ public sealed partial class SupernodeComponent
             case LinkClosed closed:
                 _neighbours.Closed(closed.Contact.Id);
                 if (closed.Lost)
-                    Lost(closed.Contact, turn);
+                    _dispatcher.Lost(closed.Contact, turn);
                 break;
             case ContactSuspected suspected:
                 _leaf.Supernodes.Suspected(suspected.Contact.Id, turn);
@@ -94,13 +103,13 @@ public sealed partial class SupernodeComponent
             case ContactDistrusted distrusted:
                 _directory.Distrust(distrusted.Contact.Id, now);
                 if (_leaf.Supernodes.Contains(distrusted.Contact.Id))
-                    Lost(distrusted.Contact, turn);
+                    _dispatcher.Lost(distrusted.Contact, turn);
                 break;
             case SendFailed failed:
-                Lost(failed.Contact, turn);
+                _dispatcher.Lost(failed.Contact, turn);
                 break;
             case SendQueuesSampled sample:
-                (_bandwidth ??= new BandwidthMeter()).Add(sample);
+                _meter.Add(sample);
                 break;
             case RoleStarted started:
                 Start(started, turn);
@@ -131,12 +140,14 @@ public sealed partial class SupernodeComponent
         var turn = new Turn(_neighbours, now, output);
         foreach (var silent in _leaf.Supernodes.Advance(turn))
         {
-            _reliability.Failed(now);
-            Lost(silent, turn);
+            _meter.Reliability.Failed(now);
+            _dispatcher.Lost(silent, turn);
         }
 
         _leaf.Advance(turn);
-        if (_automatic is { } automatic && automatic.NextDeadline <= now && automatic.Sample(SizeOfNetwork, HasStablePeers, now) is { } chosen)
+        if (_automatic is { } automatic
+            && automatic.NextDeadline <= now
+            && automatic.Sample(_dispatcher.SizeOfNetwork(_strategy), _dispatcher.HasStablePeers, now) is { } chosen)
             output.Signal(new StrategyChosen(chosen.Strategy, chosen.NetworkSize));
 
         if (_nextEvaluation <= now)
@@ -155,15 +166,111 @@ public sealed partial class SupernodeComponent
         _leaf.ReportJoin(_supernode.Leaves, turn);
     }
 
-    /// <summary>Computes the peer's own score from its measurements.</summary>
+    /// <summary>
+    /// Restores the role after a crash of this component. A supernode continues with the leaves of its last snapshot, and the
+    /// ones that have left meanwhile are removed as usual. A leaf returns to the supernodes it had. A candidate becomes a leaf
+    /// again and leaves the mesh.
+    /// </summary>
+    /// <param name="last">The last published role and attachments.</param>
+    /// <param name="table">The last published routing table.</param>
+    /// <param name="strategy">The peer's current strategy.</param>
+    /// <param name="isAutomatic">Whether the strategy follows the size of the network.</param>
+    /// <param name="seeds">The bootstrap peers through which the peer has joined.</param>
+    /// <param name="now">The current time.</param>
+    /// <param name="output">Receives the resulting frames and signals.</param>
+    public void Restore(
+        RoleSnapshot last,
+        NeighbourSnapshot table,
+        RoutingStrategy strategy,
+        bool isAutomatic,
+        IReadOnlyList<Contact> seeds,
+        Instant now,
+        IPeerOutput output)
+    {
+        ArgumentNullException.ThrowIfNull(last);
+        ArgumentNullException.ThrowIfNull(table);
+        ArgumentNullException.ThrowIfNull(output);
+        var turn = new Turn(_neighbours, now, output);
+        _neighbours.Table = table;
+        if (last.Role == PeerRole.Supernode || _settings.IsPermanent || !StrategyPlans.HasRoles(strategy))
+            GoOnAsSupernode(last, strategy, seeds, turn);
+        else
+            BeginAsLeaf(last, strategy, seeds, turn);
+
+        if (isAutomatic)
+            Follow(RoutingStrategy.Auto, now);
+
+        Publish(output);
+    }
+
+    private void GoOnAsSupernode(RoleSnapshot last, RoutingStrategy strategy, IReadOnlyList<Contact> seeds, Turn turn)
+    {
+        if (last.Role == PeerRole.Supernode)
+            _own.StaySupernode();
+
+        _supernode.Restore(last, turn.Now);
+        Start(new RoleStarted(seeds, strategy, IsServer: true), turn);
+    }
+
+    private void BeginAsLeaf(RoleSnapshot last, RoutingStrategy strategy, IReadOnlyList<Contact> seeds, Turn turn)
+    {
+        var others = _neighbours.Table.Closest(Self.Id, MaxFallbacks);
+        turn.Signal(new SelfChanged(Self));
+        if (last.Role != PeerRole.Leaf)
+            turn.Signal(new RoleChanged(PeerRole.Leaf));
+
+        _leaf.BeginLeaving(turn.Now);
+        Contact[] known = [.. last.Supernodes.Concat(others).Concat(seeds).Where(contact => contact.Id != Self.Id).DistinctBy(contact => contact.Id)];
+        Start(new RoleStarted(known, strategy, IsServer: false), turn);
+    }
+
+    private void Start(RoleStarted started, Turn turn)
+    {
+        _directory.BootstrapPeers = [.. started.Seeds.Where(seed => seed.Id != Self.Id)];
+        if (_nextHeartbeat != Instant.Never && !started.IsServer)
+        {
+            JoinAgain(turn);
+            return;
+        }
+
+        if (_nextHeartbeat == Instant.Never)
+            _meter.StartedAt = turn.Now;
+
+        _strategy = started.Strategy;
+        if (started.Strategy == RoutingStrategy.Auto)
+            _automatic = new AutomaticStrategy(_auto, RoutingStrategy.Naive);
+        if (started.IsServer)
+        {
+            _leaf.JoinedAsServer();
+            if (Role != PeerRole.Supernode)
+                _own.Enter(RolePhase.Supernode, turn.Output);
+            _own.SetMode(ContactMode.Server, turn.Output);
+        }
+
+        _nextEvaluation = turn.Now + Jittered(_settings.EvaluationInterval);
+        _own.HasNews = true;
+        Measure(turn.Now);
+        SendHeartbeats(turn);
+        ScheduleHeartbeat(turn.Now);
+    }
+
+    /// <summary>Joins again through other bootstrap peers. The peer keeps its role and looks for the contacts it needs there.</summary>
+    private void JoinAgain(Turn turn)
+    {
+        if (Role == PeerRole.Supernode)
+        {
+            turn.Signal(new MeshWanted(_directory.BootstrapPeers));
+            turn.Signal(new JoinCompleted(_neighbours.Table.Count, 0, 0));
+        }
+        else
+        {
+            _leaf.JoinAgain(turn);
+        }
+    }
+
     private void Measure(Instant now)
     {
-        var capacity = _bandwidth?.CapacityAt(now) ?? double.PositiveInfinity;
-        var bandwidth = Math.Min(capacity, _settings.Bandwidth);
-        _own.HasSlowLine = capacity < _settings.Minima.MinBandwidth;
-        var stats = new NodeStats(now - _startedAt, bandwidth, _reliability.FailureRate(now), _neighbours.Linked.Count);
-        _own.Score = (float)SupernodeScore.Of(stats, _settings.Minima);
-        _own.IsEligible = Self.IsDialable && Score >= _settings.MinScore && SupernodeScore.MeetsMinima(stats, _settings.Minima);
+        _meter.Update(_own, _neighbours.Linked.Count, now);
         _leaf.Supernodes.Self = (Score, _own.IsEligible);
     }
 
@@ -202,73 +309,6 @@ public sealed partial class SupernodeComponent
         if (turn.Now >= _linksStayUntil)
             _leaf.CloseStrayLinks(turn.Output);
     }
-
-    private void OnFrame(Contact from, Frame frame, Turn turn)
-    {
-        if (from.Id == Self.Id || !RoleFrames.IsPlausible(frame))
-            return;
-
-        // The contact's role may have changed since the link was opened.
-        if (_neighbours.HasLink(from.Id) && _neighbours.Find(from.Id)?.Mode != from.Mode)
-            _neighbours.Opened(from);
-
-        switch (frame)
-        {
-            case RegisterFrame register when _own.Phase == RolePhase.Supernode:
-                _supernode.Register(from, register, HasRoles, turn);
-                break;
-            case RegisterFrame register:
-                _leaf.Refer(from, register, EstimatedSize, turn);
-                break;
-            case RegisteredFrame registered:
-                _reliability.Succeeded(turn.Now);
-                _leaf.OnRegistered(from, registered, turn);
-                if (_own.Phase == RolePhase.SteppingDown && _leaf.Supernodes.HasPrimary)
-                {
-                    _supernode.StepDown(turn.Output);
-                    _leaf.BeginLeaving(turn.Now);
-                }
-
-                break;
-            case DetachFrame:
-                _own.HasNews |= _supernode.Leaves.Remove(from.Id);
-                break;
-            case GoodbyeFrame:
-                Lost(from, turn);
-                break;
-            case AnnounceFrame announce:
-                _leaf.OnAnnounce(from, announce, turn);
-                break;
-            case InviteFrame invite when HasRoles:
-                _leaf.OnInvite(from, invite, turn);
-                break;
-            case CandidateFrame:
-                turn.Send(from, new ConfirmFrame(_own.Phase == RolePhase.Supernode && _supernode.Census().Shortage(_settings) > 0));
-                break;
-            case ConfirmFrame confirm:
-                _leaf.OnConfirm(from, confirm, turn.Output);
-                break;
-        }
-    }
-
-    /// <summary>Forgets a contact that is gone.</summary>
-    private void Lost(Contact contact, Turn turn)
-    {
-        _own.HasNews |= _supernode.Leaves.Remove(contact.Id);
-        _leaf.Lost(contact, turn);
-    }
-
-    /// <summary>
-    /// Whether the strategy has roles. Otherwise every peer is a server in all routing tables, and still accepts leaves from peers
-    /// that have not changed their strategy yet.
-    /// </summary>
-    private bool HasRoles => StrategyPlans.HasRoles(_strategy);
-
-    private bool HasStablePeers => Role == PeerRole.Supernode ? _supernode.HasStablePeers : _leaf.Supernodes.HasPrimary;
-
-    private SizeSample SizeOfNetwork => Role == PeerRole.Supernode
-        ? _supernode.SizeOfNetwork(isMesh: _strategy == RoutingStrategy.Naive)
-        : new SizeSample(_leaf.Supernodes.NetworkSize, IsExact: false);
 
     private void Follow(RoutingStrategy wanted, Instant now)
     {
