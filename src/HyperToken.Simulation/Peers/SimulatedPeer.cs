@@ -5,7 +5,6 @@ using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Wire;
 using HyperToken.Simulation.Engine;
-using HyperToken.Simulation.Network;
 using HyperToken.Simulation.Runs;
 
 namespace HyperToken.Simulation.Peers;
@@ -14,7 +13,7 @@ namespace HyperToken.Simulation.Peers;
 /// A simulated peer: the real <see cref="LocalPeer"/> on a simulated machine and network. It makes no decisions that belong to
 /// the protocol.
 /// </summary>
-internal sealed partial class SimulatedPeer : IPeerOutput
+internal sealed class SimulatedPeer : IPeerOutput
 {
     /// <summary>Simulated publishers wait as long as it takes, so that no broadcast is refused.</summary>
     private static readonly PublishSettings Patient = new PublishSettings().ForPatient();
@@ -24,10 +23,8 @@ internal sealed partial class SimulatedPeer : IPeerOutput
     private LocalPeer? _peer;
     private Instant _timer = Instant.Never;
     private ulong _trace;
-    private uint _sent;
     private PublishGate<int>? _gate;
-    private AccessLine _line;
-    private SendQueues? _queues;
+    private NetworkAdapter _network;
     private long _processingUntil;
     private uint _starts;
     private readonly HostileFilter? _hostile;
@@ -37,6 +34,7 @@ internal sealed partial class SimulatedPeer : IPeerOutput
         _world = world;
         _worker = worker;
         Index = index;
+        _network = new NetworkAdapter(world, worker, index);
         _trace = Draw.Mix((ulong)index);
         if (world.Hostile is { } hostile && hostile.Contains(index))
             _hostile = new HostileFilter(hostile, Contact, hostile.ConductOf(index));
@@ -76,6 +74,9 @@ internal sealed partial class SimulatedPeer : IPeerOutput
 
     public Instant NextDeadline => _peer?.NextDeadline ?? Instant.Never;
 
+    /// <inheritdoc cref="NetworkAdapter.LinksCountedAt"/>
+    public int? LinksCountedAt(Instant now) => _network.LinksCountedAt(now);
+
     /// <summary>Starts a peer as if it had been in the network for some time.</summary>
     /// <param name="since">The supposed start time, at most a few seconds ago.</param>
     /// <param name="now">The current time. Everything that was due before it is done now.</param>
@@ -111,14 +112,8 @@ internal sealed partial class SimulatedPeer : IPeerOutput
             OnFrame(item, frame);
         else if (item.Content is DelayedBroadcast delayed)
             _peer!.Receive(_world.Contacts[item.Sender], delayed.Frame, item.Time);
-        else if (item.Content is LinkBreak broken)
-            Broken(broken, item.Time);
-        else if (item.Content is LinkDialled dialled)
-            Dialled(dialled, item.Time);
-        else if (ReferenceEquals(item.Content, LinkNotice.Opened))
-            Opened(item.Sender, item.Time);
         else
-            Closed(_world.Contacts[item.Sender], isLost: ReferenceEquals(item.Content, LinkNotice.Reset));
+            _network.OnLinkEvent(item);
 
         Watch(item);
         return true;
@@ -157,8 +152,6 @@ internal sealed partial class SimulatedPeer : IPeerOutput
     private void Send(Contact to, Frame frame)
     {
         var receiver = _world.Directory.IndexOf(to.Id);
-        var now = _worker.Now;
-        var departure = now;
         if (_world.Deliveries is not null)
             _worker.Traffic.Sent(frame, _world.Links.CrossesRegions(Index, receiver));
         if (frame is BroadcastFrame broadcast)
@@ -167,31 +160,7 @@ internal sealed partial class SimulatedPeer : IPeerOutput
             _world.Watch?.Sent(receiver, broadcast);
         }
 
-        var opensLink = !HasLink(to);
-        if (opensLink)
-            Dial(to, receiver, now);
-
-        _links?.Used(to.Id, now);
-        if (_world.Options.DialCost)
-            departure = _links!.OpenAt(to.Id, now);
-
-        // Several frames may wait for the link to open, and any of them may arrive first.
-        var waitsForLink = departure > now;
-        if (_world.Links.BandwidthOf(Index) is { } bandwidth)
-            departure = _line.Depart(departure, frame, bandwidth);
-
-        _queues?.Add(to.Id, FrameCodec.LengthOf(frame), departure);
-        var sequence = ++_sent;
-        if (!_world.Links.TryTravel(Index, receiver, sequence, departure, out var micros))
-        {
-            if (frame is BroadcastFrame lost)
-                _world.Watch?.Lost(receiver, lost);
-            NotifyOpened(to, receiver, opensLink, now);
-            return;
-        }
-
-        _worker.CountUnderWay(frame, 1);
-        _worker.Post(new SimulatedEvent(new Instant(departure.Micros + micros), receiver, Index, sequence, frame, opensLink || waitsForLink, IsLeaf));
+        _network.Send(to, receiver, frame);
     }
 
     void IPeerOutput.Signal(PeerSignal signal)
@@ -199,16 +168,17 @@ internal sealed partial class SimulatedPeer : IPeerOutput
         switch (signal)
         {
             case LinkWanted wanted:
-                OpenWanted(wanted.Contact);
+                _network.OpenWanted(wanted.Contact);
                 break;
             case LinkUnwanted unwanted:
-                CloseUnwanted(unwanted.Contact);
+                _network.CloseUnwanted(unwanted.Contact);
                 break;
             case SendQueuesWanted when _world.Links.BandwidthOf(Index) is not null:
-                _peer!.Handle((_queues ??= new SendQueues()).Sample(_worker.Now), _worker.Now);
+                _network.SampleQueues();
                 break;
             case SelfChanged:
-                (RoleChangedAt, _queues) = (_worker.Now, null);
+                RoleChangedAt = _worker.Now;
+                _network.StopSamplingQueues();
                 break;
             case LookupCompleted completed:
                 OpenTasks--;
@@ -244,7 +214,7 @@ internal sealed partial class SimulatedPeer : IPeerOutput
         var random = new RandomSource(Draw.Bits(_world.Options.Seed ^ Draw.Salt("peer"), (ulong)Index, _starts));
         UpSince = now;
         _peer = new LocalPeer(Contact, _world.Settings, ++_starts, random, now, this, table, _worker.Scratch);
-        _links = _world.LimitsLinks ? new PeerLinks() : null;
+        _network.Attach(_peer);
     }
 
     private void Resume(Instant since, Instant now, NeighbourSnapshot table)
@@ -263,7 +233,7 @@ internal sealed partial class SimulatedPeer : IPeerOutput
             case PeerCommand.Join join:
                 OpenTasks = 1;
                 Start(now);
-                ResetOldLinks(now);
+                _network.ResetOldLinks(now);
                 _world.Deliveries?.Forget(Index);
                 _world.Watch?.Joins(Index, join.Seeds);
                 _peer!.Join(join.Seeds, now);
@@ -272,25 +242,17 @@ internal sealed partial class SimulatedPeer : IPeerOutput
                 Contact[] linked = [.. _peer!.Peer.Neighbours.Linked];
                 Resume(reload.Since, now, reload.Table);
                 foreach (var contact in linked)
-                    Opened(_world.Directory.IndexOf(contact.Id), now);
+                    _network.Opened(_world.Directory.IndexOf(contact.Id), now);
 
                 break;
             case PeerCommand.Crash:
-                Contact[] links = [.. _peer?.Peer.Neighbours.Linked ?? []];
-                if (_world.IsGone(Index, now))
-                    _worker.Post(new SimulatedEvent(now + LinkBreak.KeepAlive, Index, Index, ++_sent, new PeerCommand.EndLinks(links)));
-                else
-                    _oldLinks = links;
-
+                _network.Detach(now);
                 _peer = null;
                 _gate = null;
-                _queues = null;
                 OpenTasks = 0;
                 break;
             case PeerCommand.EndLinks end:
-                foreach (var contact in end.Links)
-                    Notify(contact, LinkNotice.Reset, now);
-
+                _network.ResetLinks(end.Links, now);
                 break;
             case PeerCommand.Maintain when IsUp:
                 OpenTasks++;
@@ -324,12 +286,9 @@ internal sealed partial class SimulatedPeer : IPeerOutput
     {
         var from = (item.IsFromLeaf ? _world.LeafContacts : _world.Contacts)[item.Sender];
         _worker.Traffic.CountReceived(frame);
-        _links?.Used(from.Id, item.Time);
-        if (item.OpensLink)
-            Opened(item.Sender, item.Time);
-
+        _network.OnFrame(from, item);
         if (_hostile?.Delays(frame) == true)
-            _worker.Post(new SimulatedEvent(item.Time + HostileFilter.Delay, Index, item.Sender, ++_sent, new DelayedBroadcast(frame)));
+            _network.PostToSelf(item.Time + HostileFilter.Delay, item.Sender, new DelayedBroadcast(frame));
 
         if (_world.HostileKeepers?.LieOf(Index, frame) is { } lie)
             ((IPeerOutput)this).Send(from, lie);
@@ -348,10 +307,7 @@ internal sealed partial class SimulatedPeer : IPeerOutput
         if (item.HasWaited || item.Content is not Frame frame || _peer is null)
             return false;
 
-        var start = item.Time.Micros;
-        if (_world.Links.BandwidthOf(Index) is { } bandwidth)
-            start = _line.Receive(item.Time, frame, bandwidth).Micros;
-
+        var start = _network.Receive(item.Time, frame).Micros;
         if (_world.Options.Processing is { } perSecond)
         {
             start = Math.Max(start, _processingUntil);

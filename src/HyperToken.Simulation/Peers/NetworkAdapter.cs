@@ -1,0 +1,246 @@
+using HyperToken.Overlay;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Wire;
+using HyperToken.Simulation.Engine;
+using HyperToken.Simulation.Network;
+using HyperToken.Simulation.Runs;
+
+namespace HyperToken.Simulation.Peers;
+
+/// <summary>
+/// Connects a simulated peer to the network: it transmits the peer's frames and manages its links. Links open on request or on first
+/// use, close if there are too many, and break in a partition or when the other side restarts.
+/// </summary>
+/// <remarks>This is a mutable struct, to avoid a cache miss for every frame: keep it in a field and never copy it.</remarks>
+internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
+{
+    private LocalPeer? _peer;
+    private PeerLinks? _links;
+    private Contact[] _oldLinks = [];
+    private AccessLine _line;
+    private SendQueues? _queues;
+
+    // Numbers the events that this peer causes.
+    private uint _sent;
+
+    /// <summary>Returns the number of open links as counted by the simulated machine, or null if it does not track them.</summary>
+    public readonly int? LinksCountedAt(Instant now) => _links?.CountOpen(now);
+
+    /// <summary>Connects a peer that has just started. It has no links yet.</summary>
+    public void Attach(LocalPeer peer)
+    {
+        _peer = peer;
+        _links = world.LimitsLinks ? new PeerLinks() : null;
+    }
+
+    /// <summary>Disconnects a peer that has crashed. Its neighbours notice when it restarts, or when their keep-alive times out.</summary>
+    public void Detach(Instant now)
+    {
+        Contact[] links = [.. _peer?.Peer.Neighbours.Linked ?? []];
+        if (world.IsGone(index, now))
+            PostToSelf(now + LinkBreak.KeepAlive, index, new PeerCommand.EndLinks(links));
+        else
+            _oldLinks = links;
+
+        _peer = null;
+        _queues = null;
+    }
+
+    /// <summary>After a restart, refuses the links from before, so that their other ends learn of it.</summary>
+    public void ResetOldLinks(Instant now)
+    {
+        ResetLinks(_oldLinks, now);
+        _oldLinks = [];
+    }
+
+    /// <summary>Notifies the other ends that their links to this peer are lost.</summary>
+    public void ResetLinks(IReadOnlyList<Contact> links, Instant now)
+    {
+        foreach (var contact in links)
+            Notify(contact, LinkNotice.Reset, now);
+    }
+
+    /// <summary>Schedules an event for this peer.</summary>
+    public void PostToSelf(Instant at, int sender, object content) => worker.Post(new SimulatedEvent(at, index, sender, ++_sent, content));
+
+    public void Send(Contact to, int receiver, Frame frame)
+    {
+        var now = worker.Now;
+        var departure = now;
+        var opensLink = !HasLink(to);
+        if (opensLink)
+            Dial(to, receiver, now);
+
+        _links?.Used(to.Id, now);
+        if (world.Options.DialCost)
+            departure = _links!.OpenAt(to.Id, now);
+
+        // Several frames may wait for the link to open, and any of them may arrive first.
+        var waitsForLink = departure > now;
+        if (world.Links.BandwidthOf(index) is { } bandwidth)
+            departure = _line.Depart(departure, frame, bandwidth);
+
+        _queues?.Add(to.Id, FrameCodec.LengthOf(frame), departure);
+        var sequence = ++_sent;
+        if (!world.Links.TryTravel(index, receiver, sequence, departure, out var micros))
+        {
+            if (frame is BroadcastFrame lost)
+                world.Watch?.Lost(receiver, lost);
+            NotifyOpened(to, receiver, opensLink, now);
+            return;
+        }
+
+        worker.CountUnderWay(frame, 1);
+        var arrival = new Instant(departure.Micros + micros);
+        var isLeaf = _peer?.Peer.Self.Mode == ContactMode.Leaf;
+        worker.Post(new SimulatedEvent(arrival, receiver, index, sequence, frame, opensLink || waitsForLink, isLeaf));
+    }
+
+    /// <summary>Queues a frame on the access line, and returns the time at which the peer has received all of it.</summary>
+    public Instant Receive(Instant arrival, Frame frame) =>
+        world.Links.BandwidthOf(index) is { } bandwidth ? _line.Receive(arrival, frame, bandwidth) : arrival;
+
+    /// <summary>Updates the link over which a frame has arrived.</summary>
+    public void OnFrame(Contact from, in SimulatedEvent item)
+    {
+        _links?.Used(from.Id, item.Time);
+        if (item.OpensLink)
+            Opened(item.Sender, item.Time);
+    }
+
+    public void OnLinkEvent(in SimulatedEvent item)
+    {
+        if (item.Content is LinkBreak broken)
+            Broken(broken, item.Time);
+        else if (item.Content is LinkDialled dialled)
+            Dialled(dialled, item.Time);
+        else if (ReferenceEquals(item.Content, LinkNotice.Opened))
+            Opened(item.Sender, item.Time);
+        else
+            Closed(world.Contacts[item.Sender], isLost: ReferenceEquals(item.Content, LinkNotice.Reset));
+    }
+
+    /// <summary>Reports the send queues to the peer. They are tracked from the first call on.</summary>
+    public void SampleQueues() => _peer!.Handle((_queues ??= new SendQueues()).Sample(worker.Now), worker.Now);
+
+    public void StopSamplingQueues() => _queues = null;
+
+    public void OpenWanted(Contact contact)
+    {
+        if (HasLink(contact))
+            return;
+
+        var now = worker.Now;
+        var receiver = world.Directory.IndexOf(contact.Id);
+        Dial(contact, receiver, now);
+        if (world.IsGone(receiver, now))
+            BreakLater(receiver, isNew: true, now);
+        else
+            NotifyOpened(contact, receiver, isNew: true, now);
+    }
+
+    public void CloseUnwanted(Contact contact)
+    {
+        if (!HasLink(contact))
+            return;
+
+        Closed(contact, isLost: false);
+        Notify(contact, LinkNotice.Closed, worker.Now);
+    }
+
+    public void Opened(int other, Instant now)
+    {
+        _peer!.Handle(world.OpenedTo(other), now);
+        if (_links is not null)
+            TrackLink(world.Contacts[other], now);
+    }
+
+    private readonly bool HasLink(Contact contact) => _links?.Has(contact.Id) ?? _peer!.Peer.Neighbours.HasLink(contact.Id);
+
+    /// <summary>Opens a link. The machine accepts frames for it at once, but the protocol is told only when it is open.</summary>
+    private void Dial(Contact contact, int receiver, Instant now)
+    {
+        if (!world.Options.DialCost)
+        {
+            // Nobody answers at the address of a dead peer.
+            if (!world.IsGone(receiver, now))
+                Opened(receiver, now);
+
+            return;
+        }
+
+        var openAt = now + TimeSpan.FromMicroseconds(3 * world.Links.Travel(index, receiver, _sent));
+        TrackLink(contact, now);
+        _links!.DialedUntil(contact.Id, openAt);
+        PostToSelf(openAt, index, new LinkDialled(receiver));
+    }
+
+    private void Dialled(LinkDialled dialled, Instant now)
+    {
+        // The link may have been closed meanwhile, and another one to the same peer may still be opening.
+        var contact = world.Contacts[dialled.Other];
+        if (HasLink(contact) && _links!.OpenAt(contact.Id, now) == now && !_peer!.Peer.Neighbours.HasLink(contact.Id))
+            _peer.Handle(world.OpenedTo(dialled.Other), now);
+    }
+
+    /// <summary>Tracks a new link, and closes others if there are too many.</summary>
+    private void TrackLink(Contact contact, Instant now)
+    {
+        _links!.Opened(contact, now);
+        if (world.Options.MaxLinks is not { } maxLinks)
+            return;
+
+        var neighbours = _peer!.Peer.Neighbours;
+        foreach (var excess in _links.Excess(contact, maxLinks, neighbours.Table, neighbours.Role))
+        {
+            Closed(excess, isLost: false);
+            Notify(excess, LinkNotice.Closed, now);
+        }
+    }
+
+    private void Closed(Contact contact, bool isLost)
+    {
+        if (_links?.Closed(contact.Id) ?? _peer!.Peer.Neighbours.HasLink(contact.Id))
+            _peer!.Handle(new LinkClosed(contact, isLost), worker.Now);
+    }
+
+    /// <summary>
+    /// Tells the other side that a link was opened. If a partition is in the way, this side is told later that the link is
+    /// broken.
+    /// </summary>
+    private void NotifyOpened(Contact contact, int receiver, bool isNew, Instant now)
+    {
+        if (IsCutOff(receiver, now))
+            BreakLater(receiver, isNew, now);
+        else if (isNew)
+            Notify(contact, LinkNotice.Opened, now);
+    }
+
+    private readonly bool IsCutOff(int other, Instant at) => world.Links.Partition?.Passes(index, other, at) == false;
+
+    private void BreakLater(int other, bool isNew, Instant departure) =>
+        PostToSelf(departure + LinkBreak.Delay, index, new LinkBreak(other, IsLost: !isNew));
+
+    private void Broken(LinkBreak broken, Instant now)
+    {
+        var contact = world.Contacts[broken.Other];
+        if (!HasLink(contact))
+            _peer!.Handle(new LinkClosed(contact, Lost: false), now);
+
+        // If the partition has healed meanwhile, retransmissions have succeeded and the link stays open.
+        else if (IsCutOff(broken.Other, now))
+            Closed(contact, broken.IsLost);
+    }
+
+    private void Notify(Contact contact, LinkNotice notice, Instant now)
+    {
+        var receiver = world.Directory.IndexOf(contact.Id);
+        if (IsCutOff(receiver, now))
+            return;
+
+        var sequence = ++_sent;
+        var micros = world.Links.Travel(index, receiver, sequence);
+        worker.Post(new SimulatedEvent(new Instant(now.Micros + micros), receiver, index, sequence, notice));
+    }
+}
