@@ -21,9 +21,9 @@ internal interface IBroadcastPlan
 }
 
 /// <summary>
-/// The epidemic plan of the original design. It forwards each message to k contacts, taking one from every bucket in random
-/// order and starting over until it has enough. So it covers near and far parts of the id space alike. It costs about k copies
-/// per peer, and misses peers only by chance.
+/// The epidemic plan of the design document. It forwards each message to k contacts, taking one from every bucket in random order and
+/// starting over until it has enough. So it covers near and far parts of the id space alike. It costs about k copies per peer, and misses
+/// peers only by chance.
 /// </summary>
 internal sealed class EpidemicPlan : IBroadcastPlan
 {

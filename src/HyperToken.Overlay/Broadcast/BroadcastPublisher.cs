@@ -63,14 +63,14 @@ internal sealed class BroadcastPublisher(
         return Publish(Seal([body], turn), body.Origin, plan, reachLimit, first: null, turn);
     }
 
-    /// <summary>Returns how much more the host may broadcast now. This is the one rule of flow control, live and simulated.</summary>
+    /// <summary>Returns how much more the host may broadcast now. Live and simulated peers share this flow control.</summary>
     public PublishRoom RoomWithin(PublishSettings limits)
     {
         var awaited = tree.Own.Awaited;
         if (large.Own.IsFull || limits.MaxAwaited?.Less(awaited.Envelopes, awaited.Bytes).IsLeft == false)
             return PublishRoom.None;
 
-        // One pack goes on filling while the window is full, so the busier the network, the more messages share a signature.
+        // One pack keeps filling while the window is full, so the busier the network, the more messages share a signature.
         var room = UnderWay < window.Size ? SendBuffer.Capacity : new PublishRoom(Pack.MaxMessages, Pack.MaxBytes);
         return room.Less(Unsent, memory.Unsent?.Bytes ?? 0).AtMost(limits.MaxUnacknowledged - OwnUnacknowledged);
     }
@@ -88,14 +88,14 @@ internal sealed class BroadcastPublisher(
     {
         var messages = memory.Unsent!.Take(turn.Now);
 
-        // Other members would take its time in the send buffer for a queue, and pause for each other for ever.
+        // Other members would mistake the time in the send buffer for queueing delay, and all would keep throttling each other.
         if (Queues is not null)
             messages[0] = messages[0] with { CreatedMicros = turn.Now.Micros };
 
         return Publish(Seal(messages, turn), messages[0].Origin, plan, reachLimit: null, first: null, turn);
     }
 
-    /// <summary>Sends the next chunks of this peer's large messages, as many as may be under way.</summary>
+    /// <summary>Sends the next chunks of this peer's large messages, until their window is full.</summary>
     /// <returns>The number of contacts that a chunk was sent to, each counted once for every chunk.</returns>
     public int PublishChunks(Turn turn)
     {
@@ -124,9 +124,9 @@ internal sealed class BroadcastPublisher(
     }
 
     /// <summary>
-    /// How long after the last pack the next one waits for more messages, if it is not full. In a cluster it does so only under overload.
-    /// Elsewhere each pack costs every peer a signature check and a hop of unknown price, which the links here do not feel. So Nagle's rule
-    /// (RFC 896) holds: what is published until the last pack is acknowledged goes together.
+    /// Returns how long a pack that is not full waits for more messages, counted from the previous pack. In a cluster, a pack waits only
+    /// under overload. Elsewhere, each pack costs every peer a signature check and a hop, which causes no back-pressure on this peer's
+    /// links. So Nagle's algorithm (RFC 896) applies: messages are batched until the previous pack is acknowledged.
     /// </summary>
     private TimeSpan Pause(SendBuffer buffer)
     {
@@ -158,14 +158,16 @@ internal sealed class BroadcastPublisher(
         else
             sentTo += forwarder.Gossip(held, new HopHeader(held.Id, plan, (byte)(settings.TimeToLive - 1), 1), origin, from: null, turn);
 
-        // Nobody is going to acknowledge it.
+        // No acknowledgement will arrive for this message.
         if (held.Work is not TreeMessage { IsOwnUnacknowledged: true })
             large.Own.OnHandedOver(held, turn.Now);
 
         return sentTo;
     }
 
-    /// <summary>Chunks are always signed: all of a message share one signature.</summary>
+    /// <summary>
+    /// Encodes, signs and retains messages. Chunks are signed even in a closed cluster: all chunks of a message share one signature.
+    /// </summary>
     private HeldMessage Seal(EnvelopeBody[] messages, Turn turn)
     {
         var staysUnsigned = messages[0].Chunk is null && memory.Cluster?.IsAmongMembers(turn.Neighbours) == true;

@@ -99,7 +99,7 @@ public sealed class BroadcastRouter : IPeerFeature
     public int OwnUnacknowledged => Publisher.OwnUnacknowledged;
 
     /// <summary>
-    /// Tree plan: whether so many own messages are under way that the next one should wait. The limit follows how long acknowledgements
+    /// Tree plan: whether so many messages of this peer are in flight that the next one should wait. The limit follows how long acknowledgements
     /// take.
     /// </summary>
     public bool IsWindowFull => Publisher.IsWindowFull;
@@ -114,7 +114,7 @@ public sealed class BroadcastRouter : IPeerFeature
     /// <inheritdoc cref="OwnBroadcasts.TakenOver"/>
     internal int TakenOver => _tree.Own.TakenOver;
 
-    /// <summary>The large messages of others of which some chunks are missing.</summary>
+    /// <summary>The large messages of other peers that still lack chunks.</summary>
     internal PartialMessages Partial => _large.Partial;
 
     private IPeerFeature Feature => this;
@@ -158,7 +158,7 @@ public sealed class BroadcastRouter : IPeerFeature
         Timeouts.Measured(supernode, roundTrip, neighbours.Table, Instant.Zero);
     }
 
-    /// <summary>Has no effect any more.</summary>
+    /// <summary>Has no effect. It remains for compatibility.</summary>
     public void Probed()
     {
     }
@@ -243,14 +243,14 @@ public sealed class BroadcastRouter : IPeerFeature
     /// <inheritdoc cref="LeafUplink.OnSupernodeLeft"/>
     internal void OnSupernodeLeft(Contact supernode, Turn turn) => _uplink.OnSupernodeLeft(supernode, turn);
 
-    /// <summary>Archives older messages, unless this is a leaf that holds on to them while it waits for its supernode.</summary>
+    /// <summary>Archives older messages, unless this peer is a leaf that may still have to resend messages to its supernode.</summary>
     internal void Archive()
     {
         if (_uplink.Count == 0)
             _memory.Archive();
     }
 
-    /// <summary>Tells the routing table which neighbours have lost this peer's trust.</summary>
+    /// <summary>Notifies the routing table of the neighbours that have become distrusted.</summary>
     internal void ReportDistrusted(Turn turn)
     {
         while (_memory.Scores.TryTakeFallen(out var fallen))

@@ -13,8 +13,7 @@ public sealed record BroadcastSettings
     public BroadcastPlan? Plan { get; init; }
 
     /// <summary>
-    /// The number of contacts that the epidemic plan forwards a message to: 1 to 255, 20 by default (the k of the original
-    /// design).
+    /// The number of contacts that the epidemic plan forwards a message to: 1 to 255, 20 by default (Kademlia's k).
     /// </summary>
     public int FanOut { get; init; } = 20;
 
@@ -49,7 +48,7 @@ public sealed record BroadcastSettings
     public int MaxWholeBytes { get; init; } = 32 << 10;
 
     /// <summary>
-    /// The maximum length of a payload that fits into one frame, 1 MiB by default. Peers of version 0.1 take no chunks, so longer
+    /// The maximum length of a payload that fits into one frame, 1 MiB by default. Peers of version 0.1 do not support chunks, so longer
     /// messages do not reach them.
     /// </summary>
     public int MaxFramePayloadBytes { get; init; } = 1 << 20;
@@ -57,7 +56,7 @@ public sealed record BroadcastSettings
     /// <summary>The maximum length of a payload in bytes, 16 MiB by default.</summary>
     public int MaxPayloadBytes { get; init; } = 16 << 20;
 
-    /// <summary>The least time between two packs of this peer, unless the second is full. None by default.</summary>
+    /// <summary>The minimum interval between two packs of this peer, unless the second is full. Zero by default.</summary>
     internal TimeSpan Linger { get; init; }
 }
 
@@ -69,20 +68,20 @@ public sealed record PublishSettings
 {
     private const int UsualUnacknowledged = 1024;
 
-    /// <summary>Members acknowledge late, and <see cref="MaxAwaited"/> protects their links.</summary>
+    /// <summary>Higher, because cluster members delay their acknowledgements. <see cref="MaxAwaited"/> protects their links.</summary>
     private const int UnacknowledgedInCluster = 16_384;
 
-    /// <summary>With less, a publisher would wait for acknowledgements that wait for each other.</summary>
+    /// <summary>With a lower limit, a publisher would stall while the receiver waits to fill a batch of acknowledgements.</summary>
     private static readonly PublishRoom LeastAwaited = new(Messages: 4 * AckPolicy.MaxDelayed, Bytes: 1 << 20);
 
-    /// <summary>The number of own messages that may wait for the links, 0 to 1,000,000. Further ones are refused as busy.</summary>
+    /// <summary>The number of this peer's messages that may wait for the links, 0 to 1,000,000. Further ones are refused as busy.</summary>
     public int MaxWaiting { get; init; } = 1024;
 
-    /// <summary>The time that an own message may wait before it is refused as busy, above zero.</summary>
+    /// <summary>The time that a message of this peer may wait before it is refused as busy, above zero.</summary>
     public TimeSpan MaxWait { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// The number of own messages that may be under way without being fully acknowledged, at least 1. By default it is 1,024, and 16,384
+    /// The number of this peer's messages that may be in flight without being fully acknowledged, at least 1. By default it is 1,024, and 16,384
     /// in an Akka cluster.
     /// </summary>
     public int MaxUnacknowledged
@@ -95,22 +94,24 @@ public sealed record PublishSettings
     internal int? ChosenUnacknowledged { get; init; }
 
     /// <summary>
-    /// The most envelopes and bytes that a receiver which still answers may lack. Null outside a cluster, where links differ so much that
-    /// the slowest must not set the pace.
+    /// The maximum backlog of any responsive receiver, in envelopes and bytes. Null outside a cluster, where links differ so much that the
+    /// slowest must not set the pace.
     /// </summary>
     internal PublishRoom? MaxAwaited { get; private init; }
 
     /// <summary>The time that a leaving peer waits until its own last messages are acknowledged, not negative.</summary>
     public TimeSpan LeaveWait { get; init; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>Returns the same settings for publishers that produce nothing more while their messages wait, so that none needs to be refused.</summary>
+    /// <summary>
+    /// Returns these settings for publishers that respect back-pressure, so that their messages wait instead of being refused.
+    /// </summary>
     public PublishSettings ForPatient() => this with { MaxWaiting = int.MaxValue, MaxWait = TimeSpan.FromDays(1) };
 
     /// <summary>
-    /// Returns the settings for a member of a cluster, who waits for the slowest member before the link to it has to drop.
+    /// Returns the settings for a cluster member, which waits for the slowest member before the link to it has to drop frames.
     /// </summary>
     /// <param name="frames">The number of broadcasts that a link's queue holds.</param>
-    /// <param name="bytes">Their length.</param>
+    /// <param name="bytes">The number of bytes that a link's queue holds.</param>
     internal PublishSettings ForCluster(int frames, int bytes) => this with
     {
         MaxAwaited = new PublishRoom(Math.Max(LeastAwaited.Messages, frames / 4 * 3), Math.Max(LeastAwaited.Bytes, bytes / 4 * 3)),

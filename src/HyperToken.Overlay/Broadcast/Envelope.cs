@@ -10,7 +10,7 @@ namespace HyperToken.Overlay.Broadcast;
 /// <summary>
 /// A message as it travels: the bytes that its origin encoded. They are forwarded unchanged, and decoded only when the content
 /// is needed. Most receipts in an epidemic are duplicates, which the hop header identifies, so their envelopes are never
-/// decoded. Between peers that take packs, an envelope may hold several consecutive messages of its origin.
+/// decoded. Between peers that support packs, an envelope may hold several consecutive messages of its origin.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Envelope
@@ -37,7 +37,7 @@ public sealed class Envelope
     internal bool AwaitsSignature { get; set; }
 
     /// <summary>
-    /// Whether the bytes lie in a <see cref="Repair.MessageArchive"/>, which will overwrite them. It must not leave its peer then.
+    /// Whether the bytes are in a <see cref="Repair.MessageArchive"/>, which will overwrite them. Such an envelope must not be sent.
     /// </summary>
     internal bool IsArchived { get; private init; }
 
@@ -59,7 +59,7 @@ public sealed class Envelope
     /// <summary>The number of messages in a valid envelope.</summary>
     internal int Count => _names?.Count ?? (IsPack ? Names.Count : 1);
 
-    /// <summary>The numbers of the messages.</summary>
+    /// <summary>The sequence numbers of the messages.</summary>
     internal SequenceRange Range => Names.Range;
 
     // Two threads may compute this at the same time. Both write equal objects, so no lock is needed.
@@ -116,7 +116,7 @@ public sealed class Envelope
     internal EnvelopeBody[] OpenAll() =>
         TryOpenAll(out var messages) ? messages : throw new InvalidOperationException("The bytes are not a valid envelope.");
 
-    /// <summary>Computes the hash that stands for the envelope when it is signed.</summary>
+    /// <summary>Computes the hash that the envelope's signature covers.</summary>
     /// <param name="messages">Its content.</param>
     /// <param name="hash">Receives the hash.</param>
     internal void Hash(ReadOnlySpan<EnvelopeBody> messages, Span<byte> hash)
@@ -127,11 +127,11 @@ public sealed class Envelope
             Pack.TreeOf(messages).Root.Span.CopyTo(hash);
     }
 
-    /// <summary>Returns the same envelope with its bytes in another place.</summary>
+    /// <summary>Returns the same envelope backed by another buffer.</summary>
     internal Envelope In(ReadOnlyMemory<byte> place, bool isArchived) =>
         new(place, body: null) { _names = Names, Length = Length, IsArchived = isArchived };
 
-    /// <summary>Returns the envelope without its cached content. At the origin, that holds a second copy of the payload.</summary>
+    /// <summary>Returns the envelope without its cached content, which at the origin holds a second copy of the payload.</summary>
     internal Envelope WithoutContent() => _body is null || AwaitsSignature ? this : In(Bytes, IsArchived);
 
     /// <summary>Adds the signature of this peer, before another thread gets the message.</summary>
@@ -162,7 +162,7 @@ public sealed class Envelope
 /// <param name="Incarnation">A number that grows with every start of the origin, so that its sequence numbers may start again.</param>
 /// <param name="Sequence">
 /// The message's number among the origin's broadcasts in this incarnation, starting at 1. A number that never arrives is a lost
-/// message. Messages for one peer are numbered separately, from <see cref="FirstDirectSequence"/>.
+/// message. Messages to a single peer are numbered separately, from <see cref="FirstDirectSequence"/>.
 /// </param>
 /// <param name="CreatedMicros">
 /// The time of publishing by the origin's clock in microseconds. Compare it only with times of the same origin.
@@ -184,13 +184,13 @@ public sealed record EnvelopeBody(
     /// <summary>The maximum length of a type in characters.</summary>
     public const int MaxTypeLength = 256;
 
-    /// <summary>The first sequence number of messages for one peer: 2^63. All of these numbers have the highest bit set.</summary>
+    /// <summary>The first sequence number of messages to a single peer: 2^63. All of these numbers have the highest bit set.</summary>
     public const ulong FirstDirectSequence = 1UL << 63;
 
     /// <summary>The number of chunks that the message was cut into, of which this is one; 1 if it is whole.</summary>
     public int ChunkCount => Chunk?.Count ?? 1;
 
-    /// <summary>The place of this chunk, or null if the message is whole.</summary>
+    /// <summary>The position of this chunk in its message, or null if the message is whole.</summary>
     internal Chunk? Chunk { get; init; }
 
     /// <summary>The proof that the origin wrote the message, or null if it is not signed.</summary>
@@ -232,6 +232,6 @@ internal sealed class EnvelopeNames
     /// <summary>Whether the envelope was sealed in this process, so that thousands of peers may list it in their digests.</summary>
     public bool IsShared { get; init; }
 
-    /// <summary>A list with <see cref="Range"/> alone. Peers that share the envelope share the array.</summary>
+    /// <summary>An array that contains only <see cref="Range"/>. Peers that share the envelope share the array.</summary>
     public SequenceRange[] Alone => IsShared ? _alone ??= [Range] : [Range];
 }

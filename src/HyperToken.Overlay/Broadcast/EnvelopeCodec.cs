@@ -133,7 +133,7 @@ internal static class EnvelopeCodec
             message.ClientId.Length == 0 ? null : message.ClientId)
         { Chunk = message.Chunk is { } chunk ? FromMessage(chunk) : null, Proof = proof };
 
-        // A damaged chunk is no message at all, so nobody forwards it.
+        // A corrupt chunk counts as malformed, so no peer forwards it.
         return body.Chunk?.IsProvenBy(body.Payload.Span) != false;
     }
 
@@ -147,7 +147,7 @@ internal static class EnvelopeCodec
         Path = UnsafeByteOperations.UnsafeWrap(chunk.Path),
     };
 
-    /// <summary>Numbers out of range become negative, which no chunk has.</summary>
+    /// <summary>Numbers out of range become negative, which makes the chunk invalid.</summary>
     private static Chunk FromMessage(Messages.Chunk chunk) =>
         new(chunk.Message, (int)chunk.Index, (int)chunk.Count, (int)chunk.Length, chunk.Root.Memory, chunk.Path.Memory);
 

@@ -18,7 +18,9 @@ internal sealed class Forwarder(
 
     public static bool IsAlongTree(BroadcastPlan plan) => plan is BroadcastPlan.Tree or BroadcastPlan.Supernode;
 
-    /// <summary>A leaf with an empty table. Peers that still send it subtrees to serve remember it as a supernode.</summary>
+    /// <summary>
+    /// Whether this peer is a leaf with an empty table. Peers that still send it subtrees to serve remember it as a supernode.
+    /// </summary>
     public static bool ServesNobody(PeerNeighbours neighbours) => neighbours.IsLeaf && neighbours.Table.Count == 0;
 
     /// <summary>

@@ -1,14 +1,14 @@
 namespace HyperToken.Overlay.Broadcast;
 
-/// <summary>How far a link vouches for the bytes of its other side.</summary>
+/// <summary>How far a link authenticates the frames that arrive over it.</summary>
 internal enum LinkTrust
 {
-    /// <summary>Somebody on the way may have changed them.</summary>
+    /// <summary>An attacker on the path may have modified the frames.</summary>
     None,
 
-    /// <summary>They come from the holder of the other side's key, who may be hostile.</summary>
+    /// <summary>The frames come from the holder of the other side's key, who may be hostile.</summary>
     Key,
 
-    /// <summary>They come from a member of this node's cluster, who could send it any message anyway.</summary>
+    /// <summary>The frames come from a member of this node's cluster, which could send this node any message anyway.</summary>
     Cluster,
 }

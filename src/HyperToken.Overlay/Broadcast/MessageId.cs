@@ -58,7 +58,8 @@ public readonly record struct StreamId(ulong High, ulong Low)
     private const int ComputedSize = 64;
 
     /// <summary>
-    /// The latest results of <see cref="Of"/>. Every message of a stream needs its id, and a hash costs as much as all else that decoding does.
+    /// Caches the latest results of <see cref="Of"/>. Every message needs its stream id, and the hash costs as much as the rest of
+    /// decoding.
     /// </summary>
     [ThreadStatic]
     private static (PeerId Origin, ulong Incarnation, StreamId Id)[]? _computed;

@@ -3,8 +3,8 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Overlay.Broadcast;
 
 /// <summary>
-/// The faults that this peer has seen in its neighbours, weighed against what they did right since. It tells nobody, so nobody
-/// can slander others. Neighbours without a fault take no memory, and faults are forgotten within some minutes.
+/// Scores neighbours by their faults, weighed against their successes since. Scores are never shared, so no peer can slander another.
+/// Neighbours without a fault take no memory, and faults decay within minutes.
 /// </summary>
 /// <param name="isKept">Whether faults count.</param>
 internal sealed class NeighbourScores(bool isKept = true)
@@ -12,16 +12,18 @@ internal sealed class NeighbourScores(bool isKept = true)
     /// <summary>The maximum number of neighbours with faults. Beyond it, the one with the best score is forgotten.</summary>
     private const int MaxNeighbours = 1024;
 
-    /// <summary>Good deeds that everybody has from the start, so that a single fault, which may be chance, distrusts nobody.</summary>
+    /// <summary>
+    /// The successes that every neighbour starts with, so that a single fault, which may be an accident, causes no distrust.
+    /// </summary>
     private const double Credit = 2;
 
     /// <summary>
-    /// A forgery weighs as much as this many broken promises. It is no accident, but an honest peer may pass on one that it did not
-    /// check.
+    /// A forgery weighs as much as this many ordinary faults. It is no accident, but an honest peer may forward a forgery that it did not
+    /// verify.
     /// </summary>
     private const double ForgeryWeight = 2;
 
-    /// <summary>Good deeds beyond this number do not count, so that nobody can save them up for an attack.</summary>
+    /// <summary>Successes beyond this number do not count, so that a peer cannot save them up for an attack.</summary>
     private const double MaxGood = 8;
 
     private const double HalfLifeMicros = 300e6;
@@ -33,11 +35,11 @@ internal sealed class NeighbourScores(bool isKept = true)
     /// <summary>The number of neighbours with faults.</summary>
     public int Count => _deeds?.Count ?? 0;
 
-    /// <summary>Returns a neighbour's score: 1 without faults, and near 0 if it did nothing right.</summary>
+    /// <summary>Returns a neighbour's score: 1 without faults, and near 0 with many faults and no successes.</summary>
     public double Of(in PeerId neighbour, Instant now) =>
         _deeds is not null && _deeds.TryGetValue(neighbour, out var deeds) ? deeds.At(now).Score : 1;
 
-    /// <summary>Whether a neighbour did more wrong than right, so that nothing should depend on it.</summary>
+    /// <summary>Whether a neighbour's faults outweigh its successes, so that this peer should not rely on it.</summary>
     public bool IsDistrusted(in PeerId neighbour, Instant now) => Of(neighbour, now) < 0.5;
 
     /// <summary>Records that a neighbour did what it had promised.</summary>
@@ -47,13 +49,13 @@ internal sealed class NeighbourScores(bool isKept = true)
             _deeds[neighbour] = deeds.At(now) is var known && known.Good < MaxGood ? known with { Good = known.Good + 1 } : known;
     }
 
-    /// <summary>Records that a neighbour has claimed to have done something and did not.</summary>
+    /// <summary>Records that a neighbour has failed to do what it had promised.</summary>
     public void Broke(in PeerId neighbour, Instant now) => Add(neighbour, 1, now);
 
     /// <summary>Records that a neighbour has sent a message whose signature is wrong.</summary>
     public void Forged(in PeerId neighbour, Instant now) => Add(neighbour, ForgeryWeight, now);
 
-    /// <summary>Returns a neighbour that is distrusted since the last call, so that others can take its place.</summary>
+    /// <summary>Dequeues a neighbour that has become distrusted, so that it can be replaced.</summary>
     public bool TryTakeFallen(out PeerId neighbour)
     {
         neighbour = default;
@@ -77,7 +79,7 @@ internal sealed class NeighbourScores(bool isKept = true)
             _fallen.Enqueue(neighbour);
     }
 
-    /// <summary>Deeds lose half of their weight every five minutes.</summary>
+    /// <summary>Successes and faults, which decay with a half-life of five minutes.</summary>
     private readonly record struct Deeds(double Good, double Bad, Instant Since)
     {
         public double Score => (Good + Credit) / (Good + Credit + Bad);

@@ -25,7 +25,9 @@ internal sealed class PayloadReceiver(
     // Allocated on first use: only leaves need it.
     private Announcements? _announcements;
 
-    /// <summary>Handles the broadcast of a contradiction. It runs while a pack is half accepted, so it must not publish anything.</summary>
+    /// <summary>
+    /// Handles the broadcast of a claim conflict. It runs in the middle of processing a pack, so it must not publish anything.
+    /// </summary>
     public Action<EnvelopeBody, Turn>? OnConflict { get; init; }
 
     /// <inheritdoc cref="BroadcastPublisher.Queues"/>
@@ -46,7 +48,7 @@ internal sealed class PayloadReceiver(
     {
         var (header, envelope) = frame;
 
-        // A pack has the id of its last message, which may have come alone before.
+        // A pack has the id of its last message, which may have arrived separately before.
         var known = memory.Find(header.Id);
         if (known is not null && (!envelope.IsPack || known.Count > 1))
             return AnswerDuplicate(from, header, known, envelope.IsPack ? known.Count : 1, turn);
@@ -56,7 +58,7 @@ internal sealed class PayloadReceiver(
             || messages[0] is { Target: not null } or { Sequence: >= EnvelopeBody.FirstDirectSequence })
             return Refuse(count: 1, isSendersFault: SignatureChecks.IsToBlame(from));
 
-        // Check before remembering: a forged message would block the real one.
+        // Verify before storing: a forged message would block the real one.
         var form = FormWithoutCheck(from, messages[0], trust);
         if (form is null && memory.Signatures?.Check(from, envelope, messages) is { } verdict and not SignatureVerdict.Accepted)
             return RefuseUnproven(from, envelope, messages, verdict, turn);
@@ -74,7 +76,9 @@ internal sealed class PayloadReceiver(
         return Accept(from, frame, messages, form, turn);
     }
 
-    /// <summary>Returns the form in which a message is kept if its link vouches for it, or null if it has to be checked now.</summary>
+    /// <summary>
+    /// Returns the form in which to store a message from a trusted link, or null if its signature has to be verified now.
+    /// </summary>
     private MessageForm? FormWithoutCheck(Contact from, EnvelopeBody message, LinkTrust trust)
     {
         if (memory.Signatures is not { } signatures || message.Chunk is not null)
@@ -125,7 +129,7 @@ internal sealed class PayloadReceiver(
         return ReceiveOutcome.Repaired;
     }
 
-    /// <summary>Handles the messages of a pack one by one, because this peer takes only some of them.</summary>
+    /// <summary>Handles the messages of a pack one by one, because this peer accepts only some of them.</summary>
     private ReceiveOutcome AcceptOneByOne(Contact from, BroadcastFrame pack, LinkTrust trust, Turn turn)
     {
         var outcome = ReceiveOutcome.Duplicate;
@@ -165,7 +169,9 @@ internal sealed class PayloadReceiver(
         return Refuse(messages.Length, isSendersFault: verdict == SignatureVerdict.Forged);
     }
 
-    /// <summary>Only the origin is to blame: a peer that passes the message on has a higher limit, and cannot know this peer's.</summary>
+    /// <summary>
+    /// Only the origin is at fault: a peer that forwards the message has a higher limit, and cannot know this peer's limit.
+    /// </summary>
     private ReceiveOutcome RefuseTooLong(Contact from, BroadcastFrame frame, EnvelopeBody message, Turn turn)
     {
         memory.Skip(frame.Envelope.Stream, message, turn.Now);
@@ -193,7 +199,7 @@ internal sealed class PayloadReceiver(
         return false;
     }
 
-    /// <summary>Hands a message to the application. A large one follows when its last chunk has arrived.</summary>
+    /// <summary>Delivers a message to the application. A large message is delivered when its last chunk has arrived.</summary>
     private void Deliver(EnvelopeBody body, in HopHeader header, Turn turn)
     {
         if ((body.Chunk is null ? body : large.Add(body, header.Plan == BroadcastPlan.Repair, turn)) is not { } whole)
@@ -209,7 +215,7 @@ internal sealed class PayloadReceiver(
     private static TimeSpan AgeIn(in HopHeader header) =>
         TimeSpan.FromSeconds((long)(header.Plan == BroadcastPlan.Repair ? header.TimeToLive : header.Age));
 
-    /// <summary>The sender of a pack expects one acknowledgement, and one for each message could overflow the link.</summary>
+    /// <summary>Drops acknowledgements. The sender of a pack expects only one, and one for each message could overflow the link.</summary>
     private sealed class WithoutAcks(IPeerOutput output) : IPeerOutput
     {
         public void Send(Contact to, Frame frame)

@@ -2,12 +2,12 @@ using System.Security.Cryptography;
 
 namespace HyperToken.Overlay.Broadcast;
 
-/// <summary>The first 16 bytes of a SHA-256, of which message ids and hash trees consist.</summary>
+/// <summary>The first 16 bytes of a SHA-256, as used in message ids and hash trees.</summary>
 internal static class ShortHash
 {
     public const int Size = 16;
 
-    /// <summary>For short inputs, setting a hash up takes longer than computing it.</summary>
+    /// <summary>Reused, because for short inputs creating the hash object takes longer than computing the hash.</summary>
     [ThreadStatic]
     private static IncrementalHash? _sha256;
 

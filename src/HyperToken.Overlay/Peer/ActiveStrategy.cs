@@ -7,9 +7,9 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Peer;
 
 /// <summary>
-/// The routing strategy that a peer follows now, and what depends on it: the plan for its own broadcasts, its full mesh while
-/// it is naive, locate records while it is hybrid, and whether it takes part in supernode roles. A change closes no links and
-/// drops no messages, because each message names the plan it travels by.
+/// The routing strategy that a peer follows now. It determines the plan for the peer's broadcasts, the full mesh (naive strategy), the use
+/// of locate records (hybrid strategy), and whether the peer takes part in supernode roles. A change closes no links and drops no messages,
+/// because each message names its own plan.
 /// </summary>
 internal sealed class ActiveStrategy
 {
@@ -97,7 +97,7 @@ internal sealed class ActiveStrategy
     }
 
     /// <summary>
-    /// Starts using locate records if the strategy is hybrid. They stay in use afterwards, so that deliveries under way can
+    /// Starts using locate records if the strategy is hybrid. They stay in use afterwards, so that deliveries in flight can
     /// finish.
     /// </summary>
     private void UseRecords(RoleSnapshot? role, Instant now)
@@ -111,7 +111,7 @@ internal sealed class ActiveStrategy
         strategy == RoutingStrategy.Naive ? new MeshLinks(_settings.MaxNaiveLinks) : null;
 }
 
-/// <summary>The full mesh of a naive peer. It opens a link to every peer it hears of, up to a limit.</summary>
+/// <summary>The full mesh of a naive peer. It opens a link to every peer that it discovers, up to a limit.</summary>
 internal sealed class MeshLinks
 {
     private readonly int _limit;

@@ -8,7 +8,9 @@ namespace HyperToken.Overlay.Peer;
 internal sealed class BroadcastOutbox(
     PeerSettings settings, BroadcastRouter router, RepairExchange repair, ActiveStrategy strategy, PeerNeighbours neighbours)
 {
-    /// <summary>Nobody waits for the messages of a peer that is alone, such as a single relay. It signs them only to keep them for repair.</summary>
+    /// <summary>
+    /// An isolated peer, such as a single relay, signs its messages only to retain them for repair, so they can wait for a larger pack.
+    /// </summary>
     private static readonly TimeSpan LingerAlone = TimeSpan.FromMilliseconds(250);
 
     /// <summary>The number of contacts that the last pack or single broadcast was sent to.</summary>
@@ -23,7 +25,7 @@ internal sealed class BroadcastOutbox(
     /// <summary>Sends the next pack. The send buffer must not be empty.</summary>
     public void SendPack(Turn turn) => OnPublished(router.Publisher.SendPack(strategy.Plan, turn), turn);
 
-    /// <summary>Empties the send buffer, whatever is under way.</summary>
+    /// <summary>Empties the send buffer, regardless of flow control.</summary>
     public void SendAllPacks(Turn turn)
     {
         while (router.Publisher.Unsent > 0)

@@ -25,7 +25,7 @@ public sealed class LocalPeer
     private readonly SignalPump _pump;
     private Instant? _deadline;
 
-    /// <summary>Creates a peer that knows nobody, or only the contacts in <paramref name="table"/>.</summary>
+    /// <summary>Creates a peer without contacts, or with those in <paramref name="table"/>.</summary>
     /// <param name="self">The peer's own contact record.</param>
     /// <param name="settings">Limits and intervals.</param>
     /// <param name="incarnation">A number that is higher on every start of this peer.</param>
@@ -34,7 +34,7 @@ public sealed class LocalPeer
     /// <param name="host">Receives frames, deliveries, and signals for the links and the application.</param>
     /// <param name="table">The contacts that the peer knows from the start, or null.</param>
     /// <param name="scratch">Working memory, which may be shared. By default the peer has its own.</param>
-    /// <param name="memory">What an earlier run of this peer remembers of broadcasts, or null.</param>
+    /// <param name="memory">The broadcasts retained by an earlier run of this peer, or null.</param>
     /// <param name="keys">The key for signing records. Without one, records are not signed.</param>
     public LocalPeer(
         Contact self,
@@ -173,7 +173,7 @@ public sealed class LocalPeer
     }
 
     /// <summary>
-    /// Processes a signal from the links. A host may call this while it is given a frame to send. The signal then takes effect
+    /// Processes a signal from the links. A host may call this from within <see cref="IPeerOutput.Send"/>. The signal then takes effect
     /// after the current call.
     /// </summary>
     public void Handle(PeerSignal signal, Instant now)

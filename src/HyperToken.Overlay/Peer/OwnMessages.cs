@@ -12,7 +12,7 @@ internal sealed class OwnMessages
     private readonly int _maxPayloadBytes;
     private readonly int _maxBufferedBytes;
 
-    // Broadcasts and messages for one peer are numbered separately, so that a gap always means a missing broadcast.
+    // Broadcasts and messages to a single peer are numbered separately, so that a gap always means a missing broadcast.
     private ulong _sequence;
     private ulong _directSequence = EnvelopeBody.FirstDirectSequence - 1;
 
@@ -25,7 +25,8 @@ internal sealed class OwnMessages
     }
 
     /// <summary>
-    /// Returns the number of the next broadcast, from 1. A host that creates broadcasts in several threads sets it before the first one.
+    /// Returns the sequence number of the next broadcast, from 1. A host that creates broadcasts in several threads sets this counter
+    /// before the first broadcast.
     /// </summary>
     public Func<ulong>? SharedCounter { private get; set; }
 

@@ -27,14 +27,14 @@ public sealed class PeerComponent
     private readonly LookupStarter _lookups;
     private readonly PeerAuthentication _authentication;
 
-    /// <summary>Creates a peer that knows nobody.</summary>
+    /// <summary>Creates a peer without contacts.</summary>
     /// <param name="self">The peer's own contact record.</param>
     /// <param name="settings">Limits and intervals.</param>
     /// <param name="incarnation">A number that is higher on every start of this peer.</param>
     /// <param name="random">The peer's source of randomness.</param>
     /// <param name="seen">The ids of routed messages that an earlier run of this peer has received, or null.</param>
     /// <param name="scratch">Working memory, which may be shared. By default the peer has its own.</param>
-    /// <param name="memory">What an earlier run of this peer remembers of broadcasts, or null.</param>
+    /// <param name="memory">The broadcasts retained by an earlier run of this peer, or null.</param>
     /// <param name="keys">
     /// The key for signing records and messages. Without one, neither is signed, and only peers of the same process store the records.
     /// </param>
@@ -84,10 +84,10 @@ public sealed class PeerComponent
     /// <summary>The contacts and links that this component knows.</summary>
     public PeerNeighbours Neighbours => _neighbours;
 
-    /// <summary>The number of routed messages under way through this peer.</summary>
+    /// <summary>The number of routed messages in flight through this peer.</summary>
     public int RoutesUnderWay => _features.Routes.Count;
 
-    /// <summary>The number of broadcast regions that this peer has to serve and that nobody has acknowledged yet.</summary>
+    /// <summary>The number of broadcast subtrees that this peer has to serve and that are not acknowledged yet.</summary>
     public int RegionsUnderWay => _features.Broadcasts.OpenRegions;
 
     /// <summary>The number of missed broadcasts that this peer has requested.</summary>
@@ -108,7 +108,7 @@ public sealed class PeerComponent
     /// <summary>The claims that this peer keeps.</summary>
     public IReadOnlyList<Claim> KeptClaims => _features.ClaimsIfStarted?.KeptClaims ?? [];
 
-    /// <summary>The date at which the peer's time was zero. Claims end at a date, and peers do not read a clock.</summary>
+    /// <summary>The date that corresponds to the peer's time zero. Claims expire at a date, and the peer never reads a clock.</summary>
     public DateTimeOffset TimeOrigin
     {
         get => _features.TimeOrigin;
@@ -124,7 +124,7 @@ public sealed class PeerComponent
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => _dispatcher.NextDeadline;
 
-    /// <summary>Whether others have this peer's broadcasts, and those that it has taken over from its leaves.</summary>
+    /// <summary>Whether all broadcasts of this peer, and those that it has accepted from its leaves, are acknowledged.</summary>
     internal bool IsAllAcknowledged => OwnUnacknowledged == 0 && _features.Broadcasts.TakenOver == 0;
 
     /// <summary>Numbers the messages that <see cref="Buffer"/> takes.</summary>
@@ -157,7 +157,7 @@ public sealed class PeerComponent
     /// <summary>Processes a signal that <see cref="PeerWiring"/> addresses to the peer.</summary>
     public void Handle(PeerSignal signal, Instant now, IPeerOutput output) => _dispatcher.Handle(signal, now, output);
 
-    /// <summary>Counts an answer to a lookup that has already ended.</summary>
+    /// <summary>Counts a response to a lookup that has already ended.</summary>
     public void CountUnmatchedReply() => Counters.UnmatchedReplies++;
 
     /// <summary>Does everything that is due.</summary>
@@ -180,7 +180,7 @@ public sealed class PeerComponent
             _membership.Join(seeds, turn);
     }
 
-    /// <summary>Sends the messages that still wait, and tells all linked peers that this one leaves.</summary>
+    /// <summary>Sends all buffered messages, and notifies all linked peers that this peer is leaving.</summary>
     public void Leave(Instant now, IPeerOutput output)
     {
         ArgumentNullException.ThrowIfNull(output);
@@ -241,14 +241,14 @@ public sealed class PeerComponent
         var body = Messages.Compose(type, payload, target, now, clientId);
         var turn = _features.BeginTurn(now, output);
 
-        // The receiver should get earlier broadcasts first, as far as their ways allow.
+        // Earlier broadcasts should arrive first, although their routes may differ.
         _features.Outbox.SendAllPacks(turn);
         _features.Sender.Send(body, turn);
         return body.Id;
     }
 
     /// <summary>
-    /// Changes the strategy, or lets it follow the size of the network. Broadcasts under way continue with the plan they name,
+    /// Changes the strategy, or lets it follow the size of the network. Broadcasts in flight continue with the plan they name,
     /// and links stay open for one repair window, so nothing is lost or delivered twice. If the strategy changes, a
     /// <see cref="StrategyChanged"/> signal follows.
     /// </summary>
@@ -286,7 +286,9 @@ public sealed class PeerComponent
     /// <returns>The request's number.</returns>
     public uint FindClaims(in PeerId key, Instant now, IPeerOutput output) => _features.Claims.Find(key, _features.BeginTurn(now, output));
 
-    /// <summary>Keeps claims again that this peer kept before a restart. Those that have ended, and those for which there is no room, are left out.</summary>
+    /// <summary>
+    /// Restores the claims that this peer kept before a restart. Expired claims and those beyond the capacity are dropped.
+    /// </summary>
     /// <param name="claims">The claims.</param>
     /// <param name="now">The current time.</param>
     public void RestoreClaims(IReadOnlyCollection<Claim> claims, Instant now)
@@ -303,9 +305,9 @@ public sealed class PeerComponent
     internal PublishRoom RoomToPublish(PublishSettings limits) => _features.Broadcasts.Publisher.RoomWithin(limits);
 
     /// <summary>
-    /// Broadcasts a message through the send buffer, unless it is too long for that. The host calls <see cref="SendPack(Instant,
-    /// IPeerOutput)"/> from <see cref="PackDueAt"/> on, when its links have room. It unpacks for peers whose hello lacks <see
-    /// cref="LinkAbilities.Packs"/>. The payload must not change afterwards.
+    /// Broadcasts a message through the send buffer, unless the message is too long for it. The payload must not change afterwards. From
+    /// <see cref="PackDueAt"/> on, the host calls <see cref="SendPack"/> when its links have capacity. The host splits packs for peers
+    /// whose hello lacks <see cref="LinkAbilities.Packs"/>.
     /// </summary>
     /// <returns>The message with its number.</returns>
     /// <exception cref="ArgumentException">The type or the payload is too long.</exception>
@@ -320,13 +322,13 @@ public sealed class PeerComponent
         return message;
     }
 
-    /// <summary>The same for a message that the host has numbered, in this life of the peer or an earlier one.</summary>
+    /// <summary>Buffers a message that the host has already numbered, possibly before this component restarted.</summary>
     internal void Buffer(EnvelopeBody message) => _features.Broadcasts.Publisher.Buffer(message);
 
     /// <summary>Sends the next pack. The send buffer must not be empty.</summary>
     internal void SendPack(Instant now, IPeerOutput output) => _features.Outbox.SendPack(_features.BeginTurn(now, output));
 
-    /// <summary>Empties the send buffer, whatever is under way.</summary>
+    /// <summary>Empties the send buffer, regardless of flow control.</summary>
     internal void SendAllPacks(Instant now, IPeerOutput output) => _features.Outbox.SendAllPacks(_features.BeginTurn(now, output));
 
     /// <inheritdoc cref="PeerDispatcher.BeforeLinkOpens"/>

@@ -2,7 +2,7 @@ using HyperToken.Overlay.Broadcast.Repair;
 
 namespace HyperToken.Overlay.Peer;
 
-/// <summary>What a peer has counted since it started. Every reason for dropping something has its own counter.</summary>
+/// <summary>A peer's counters since it started. Every reason for dropping something has its own counter.</summary>
 public sealed class PeerCounters
 {
     /// <summary>Valid frames received.</summary>
@@ -23,7 +23,7 @@ public sealed class PeerCounters
     /// <summary>Messages delivered to the application.</summary>
     public long Delivered { get; internal set; }
 
-    /// <summary>Large messages that were given up, because some of their chunks did not arrive, or for lack of room.</summary>
+    /// <summary>Large messages that were dropped, because some of their chunks did not arrive or the reassembly buffer was full.</summary>
     public long LargeGivenUp { get; internal set; }
 
     /// <summary>Messages that this peer has broadcast.</summary>
@@ -42,8 +42,7 @@ public sealed class PeerCounters
     public long StreamsRefused { get; internal set; }
 
     /// <summary>
-    /// Gaps in streams that were given up because there was no room to remember them. Messages that fill them later are refused
-    /// as too old.
+    /// Gaps in streams that were dropped because there were too many to track. Messages that fill them later are refused as too old.
     /// </summary>
     public long GapsGivenUp { get; internal set; }
 
@@ -119,16 +118,16 @@ public sealed class PeerCounters
     /// <summary>Routed messages passed on for other peers.</summary>
     public long RoutesRelayed { get; internal set; }
 
-    /// <summary>Routed messages refused because too many were under way.</summary>
+    /// <summary>Routed messages refused because too many were in flight.</summary>
     public long RoutesRefused { get; internal set; }
 
-    /// <summary>Answers that match no open request.</summary>
+    /// <summary>Responses that match no pending request.</summary>
     public long UnmatchedReplies { get; internal set; }
 
-    /// <summary>Contacts in other peers' answers that were ignored, because they were unsigned or their sender had sent too many.</summary>
+    /// <summary>Contacts in other peers' responses that were ignored, because they were unsigned or their sender had sent too many.</summary>
     public long ContactsRefused { get; internal set; }
 
-    /// <summary>Times that the routing table did not take a live contact, because it has enough others of the same network.</summary>
+    /// <summary>Times that the routing table rejected a live contact, because it has enough contacts in the same IP network.</summary>
     public long ContactsCrowded { get; internal set; }
 
     /// <summary>Changes from one strategy to another. The first choice does not count.</summary>
@@ -146,7 +145,7 @@ public sealed class PeerCounters
     /// <summary>Records removed at the end of their time to live.</summary>
     public long RecordsExpired { get; internal set; }
 
-    /// <summary>Records removed early to make room for others that are closer to this peer.</summary>
+    /// <summary>Records evicted in favour of records that are closer to this peer.</summary>
     public long RecordsDisplaced { get; internal set; }
 
     /// <summary>Times that this leaf has published its own record, renewals included.</summary>
@@ -161,46 +160,50 @@ public sealed class PeerCounters
     /// <summary>Searches for leaves refused because too many were running.</summary>
     public long LocatesRefused { get; internal set; }
 
-    /// <summary>Records in answers that were invalid, unreadable, or not the requested ones.</summary>
+    /// <summary>Records in responses that were invalid, unreadable, or not the requested ones.</summary>
     public long RecordsRejected { get; internal set; }
 
     /// <summary>Messages for leaves that were handed to one of the leaf's supernodes.</summary>
     public long RoutesHandedOver { get; internal set; }
 
-    /// <summary>Claims accepted to be kept for everybody, renewals included.</summary>
+    /// <summary>Claims that this peer accepted as a keeper, renewals included.</summary>
     public long ClaimsKept { get; internal set; }
 
-    /// <summary>Claims not kept for any reason.</summary>
+    /// <summary>Claims refused for any reason.</summary>
     public long ClaimsRefused { get; internal set; }
 
-    /// <summary>Claims removed when they ended.</summary>
+    /// <summary>Claims removed when they expired.</summary>
     public long ClaimsEnded { get; internal set; }
 
-    /// <summary>Claims removed early to make room for others that are closer to this peer.</summary>
+    /// <summary>Claims evicted in favour of claims that are closer to this peer.</summary>
     public long ClaimsDisplaced { get; internal set; }
 
-    /// <summary>Answers and broadcasts about claims that were invalid, or named claims that had ended.</summary>
+    /// <summary>Responses and broadcasts about claims that were invalid or contained expired claims.</summary>
     public long ClaimsRejected { get; internal set; }
 
     /// <summary>Requests of the application to make or find a claim that were refused because too many were running.</summary>
     public long ClaimQueriesRefused { get; internal set; }
 
-    /// <summary>Lists of claims sent to other keepers.</summary>
+    /// <summary>Digests of claims sent to other keepers.</summary>
     public long ClaimDigestsSent { get; internal set; }
 
-    /// <summary>Lists of other keepers that were given up, at least in part, because the keeper did not answer or too much was listed.</summary>
+    /// <summary>
+    /// Digests of other keepers that were dropped, at least in part, because the keeper did not respond or listed too many claims.
+    /// </summary>
     public long ClaimDigestsDropped { get; internal set; }
 
-    /// <summary>Contradictions that the application was told of.</summary>
+    /// <summary>Conflicts between claims that were reported to the application.</summary>
     public long ClaimConflicts { get; internal set; }
 
-    /// <summary>Contradictions left to other keepers to tell of, because too many were waiting or the claims are too long for a broadcast of this peer.</summary>
+    /// <summary>
+    /// Conflicts left to other keepers to broadcast, because too many were pending or the claims exceed this peer's payload limit.
+    /// </summary>
     public long ClaimConflictsUntold { get; internal set; }
 
     /// <summary>Signatures of messages that were verified. One may cover several messages.</summary>
     public long SignatureChecks { get; internal set; }
 
-    /// <summary>Messages that their origins have not written, although they were signed in their name.</summary>
+    /// <summary>Messages whose signature is not that of their stated origin.</summary>
     public long MessagesForged { get; internal set; }
 
     /// <summary>Messages refused because they were not signed.</summary>

@@ -78,7 +78,7 @@ internal sealed class PeerDispatcher(
     }
 
     /// <summary>
-    /// Empties the send buffer of a peer that is alone: its first neighbour should not get what was said before its time.
+    /// Empties the send buffer of an isolated peer: its first neighbour should not receive messages published before it connected.
     /// </summary>
     public void BeforeLinkOpens(Instant now, IPeerOutput output)
     {
@@ -132,7 +132,7 @@ internal sealed class PeerDispatcher(
         return FrameVerdict.Accepted;
     }
 
-    /// <summary>The link closes in order after a goodbye, so nothing else would tell a leaf that its supernode is gone.</summary>
+    /// <summary>The link closes gracefully after a goodbye, so nothing else would notify a leaf that its supernode has left.</summary>
     private void OnGoodbye(Contact from, Turn turn)
     {
         turn.Signal(new ContactFailed(from, Refused: true));
@@ -145,7 +145,9 @@ internal sealed class PeerDispatcher(
         features.Broadcasts.OnSupernodeLeft(from, turn);
     }
 
-    /// <summary>Asks a neighbour and the peers around an id for its record. The verifier keeps the newest that they answer with.</summary>
+    /// <summary>
+    /// Requests a peer's contact record from a neighbour and from the peers near its id. The verifier keeps the newest record.
+    /// </summary>
     private void FetchRecord(in PeerId id, Contact neighbour, IPeerOutput output)
     {
         output.Send(neighbour, new FindNodeFrame(FindNodeFrame.RecordRequest, id, Count: 1));

@@ -25,7 +25,7 @@ internal sealed class PeerFeatures
 
     private IPeerFeature[] _features;
 
-    // Null if it may have changed. In a quiet network most frames are pings and lookups, which do not change it.
+    // The cached deadline, or null if it may have changed. Pings and lookups, the bulk of a quiet network's frames, leave it valid.
     private Instant? _deadline;
 
     public PeerFeatures(
@@ -110,7 +110,9 @@ internal sealed class PeerFeatures
         return QuietTurn(now, output);
     }
 
-    /// <summary>Begins a turn that may not reach any feature. Its output holds back this peer's messages until they are signed.</summary>
+    /// <summary>
+    /// Begins a turn without invalidating the cached deadline. The turn's output holds back this peer's messages until they are signed.
+    /// </summary>
     public Turn QuietTurn(Instant now, IPeerOutput output) => new(_neighbours, now, _signer?.Through(output) ?? output);
 
     /// <summary>Returns the feature that handles a frame, or null.</summary>
@@ -187,8 +189,8 @@ internal sealed class PeerFeatures
     }
 
     /// <summary>
-    /// Leaves out the signals that joining raises by the hundred, so that the features' deadlines need not be computed again. Only claims
-    /// want to hear of new contacts and links.
+    /// Filters out the signals that joining raises by the hundred, so that the cached deadline stays valid. Only claims need the signals
+    /// about new contacts and links.
     /// </summary>
     private bool IsRelevant(PeerSignal signal) => signal switch
     {

@@ -34,7 +34,9 @@ public sealed class PeerNeighbours
     /// <summary>Returns the contact with this id if it is linked or in the table, otherwise null.</summary>
     public Contact? Find(in PeerId id) => _linked.Find(id) ?? Table.Find(id);
 
-    /// <summary>Reads the host's register from now on, instead of building a set from <see cref="LinkOpened"/> and <see cref="LinkClosed"/>.</summary>
+    /// <summary>
+    /// Reads the host's set of links from now on, instead of building one from <see cref="LinkOpened"/> and <see cref="LinkClosed"/>.
+    /// </summary>
     internal void ReadLinksFrom(ILinkedContacts register) => _linked = register;
 
     internal void Opened(Contact contact) => (_linked as ContactSet)?.Set(contact);

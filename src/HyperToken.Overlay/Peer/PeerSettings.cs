@@ -32,7 +32,7 @@ public sealed record PeerSettings
     /// <summary>The records kept for other peers.</summary>
     public RecordSettings Records { get; init; } = new();
 
-    /// <summary>The claims kept for everybody.</summary>
+    /// <summary>The claims that this peer stores as a keeper.</summary>
     public ClaimSettings Claims { get; init; } = new();
 
     /// <summary>Whether messages are signed. Peers inside one process have no keys, and sign nothing.</summary>
@@ -42,12 +42,12 @@ public sealed record PeerSettings
     public int RefreshParallelism { get; init; } = 4;
 
     /// <summary>
-    /// The interval at which the peer looks up its own id and refreshes thin sub-prefixes. It is up to ten times as long while almost no
-    /// contact comes or goes.
+    /// The interval at which the peer looks up its own id and refreshes sparsely populated parts of its buckets. The interval grows up to
+    /// tenfold while there is almost no churn.
     /// </summary>
     public TimeSpan MaintenanceInterval { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>The interval at which the routing table is told which known contacts have sent frames.</summary>
+    /// <summary>The interval at which the routing table is updated with the known contacts that have sent frames.</summary>
     public TimeSpan SeenFlushInterval { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>The interval at which a peer without contacts tries its bootstrap peers again.</summary>
@@ -59,15 +59,15 @@ public sealed record PeerSettings
     /// <summary>The maximum number of hops of a routed message, 1 to 255.</summary>
     public int RouteTimeToLive { get; init; } = 16;
 
-    /// <summary>The maximum number of routed messages under way through this peer, its own included. Further ones are refused.</summary>
+    /// <summary>The maximum number of routed messages in flight through this peer, its own included. Further ones are refused.</summary>
     public int MaxRoutes { get; init; } = 4096;
 
     /// <summary>The maximum number of links that a peer opens under the naive strategy, at least 1.</summary>
     public int MaxNaiveLinks { get; init; } = 128;
 
     /// <summary>
-    /// Whether this peer and its neighbours acknowledge most messages a moment later, several at once. The members of a cluster do:
-    /// over Akka.Remote, an acknowledgement costs as much as the message.
+    /// Whether this peer and its neighbours delay and batch most acknowledgements. The members of a cluster do: over Akka.Remote, an
+    /// acknowledgement costs as much as the message.
     /// </summary>
     internal bool DelaysAcks { get; init; }
 
@@ -77,10 +77,10 @@ public sealed record PeerSettings
     /// <summary>The region that the host writes into the peer's contact record.</summary>
     internal RegionId Region { get; init; }
 
-    /// <summary>Lowers the large budgets that have no setting.</summary>
+    /// <summary>Scales down the large memory limits that have no setting of their own.</summary>
     internal MemoryShare Memory { get; init; }
 
-    /// <summary>Whether publishers wait until their pack is in a file, so that it must not linger.</summary>
+    /// <summary>Whether publishers wait until their pack is written to the log file. Packs must not be delayed then.</summary>
     internal bool HasLogFile { get; init; }
 
     /// <summary>

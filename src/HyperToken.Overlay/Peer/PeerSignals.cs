@@ -21,7 +21,7 @@ public abstract record PeerSignal
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ContactSeen(Contact Contact) : PeerSignal;
 
-/// <summary>Valid frames arrived from these contacts within the last second or so.</summary>
+/// <summary>Valid frames arrived from these contacts within the last <see cref="PeerSettings.SeenFlushInterval"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ContactsSeen(IReadOnlyList<Contact> Contacts) : PeerSignal;
 
@@ -56,7 +56,7 @@ public sealed record ContactEvicted(Contact Contact) : PeerSignal;
 /// <summary>A live contact was refused, because the routing table has enough contacts of the same network.</summary>
 internal sealed record ContactCrowded(Contact Contact) : PeerSignal;
 
-/// <summary>A contact has done more wrong than right (<see cref="Broadcast.NeighbourScores"/>), so another should take its place.</summary>
+/// <summary>A contact's score (<see cref="Broadcast.NeighbourScores"/>) has fallen below the threshold, so it should be replaced.</summary>
 internal sealed record ContactDistrusted(Contact Contact) : PeerSignal;
 
 /// <summary>The routing table has changed. This is its current state.</summary>
@@ -75,8 +75,7 @@ public sealed record ProbesFinished(int Pinged, int Failed) : PeerSignal;
 public sealed record SettleTable(SettlePurpose Purpose) : PeerSignal;
 
 /// <summary>
-/// The routing table has processed everything that it was told before the <see cref="SettleTable"/> signal with this purpose,
-/// and has published its state.
+/// The routing table has processed all signals before the <see cref="SettleTable"/> signal with this purpose, and has published its state.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TableSettled(SettlePurpose Purpose) : PeerSignal;
@@ -141,7 +140,7 @@ public sealed record NeighboursWanted : PeerSignal
 public sealed record PingAnswered(Contact From, ulong Request) : PeerSignal;
 
 /// <summary>
-/// A contact asks for the contacts closest to an id. The routing table itself answers, so the answer includes every contact
+/// A contact asks for the contacts closest to an id. The routing table itself answers, so the response includes every contact
 /// seen before.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -163,10 +162,10 @@ public sealed record QueryAnswered(Contact From, ulong Request, IReadOnlyList<Co
 public sealed record LookupRequested(
     uint Number, LookupPurpose Purpose, PeerId Target, int Width, int Alpha, int Wanted, IReadOnlyList<Contact> Seeds) : PeerSignal
 {
-    /// <summary>The part of the id space around the target in which everybody must answer, or null.</summary>
+    /// <summary>The range of ids around the target in which every contact must respond, or null.</summary>
     internal LookupRegion? Region { get; init; }
 
-    /// <summary>The pace of a lookup that somebody waits for, or null.</summary>
+    /// <summary>The time-outs of a latency-sensitive lookup, or null for maintenance.</summary>
     internal LookupPace? Pace { get; init; }
 }
 
@@ -202,7 +201,7 @@ public sealed record LeafLocated(LocateResult Result) : PeerSignal;
 public sealed record LocateCompleted(uint Number, LocateResult Result) : PeerSignal;
 
 /// <summary>
-/// The application's claim or its search for claims has ended. There are no answers if it was refused because too many were running.
+/// The application's claim or its search for claims has ended. There are no responses if it was refused because too many were running.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClaimCompleted(uint Number, ClaimResult Result) : PeerSignal;
@@ -211,13 +210,13 @@ public sealed record ClaimCompleted(uint Number, ClaimResult Result) : PeerSigna
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClaimConflict(Claim First, Claim Second) : PeerSignal
 {
-    /// <summary>The type of the broadcasts that tell everybody. Neither applications nor clients of relays get them.</summary>
+    /// <summary>The type of the broadcasts that announce a conflict. Neither applications nor clients of relays receive them.</summary>
     public const string MessageType = "hypertoken:conflict";
 }
 
-/// <summary>This peer now keeps other claims for a key than before. A host can write them to a disk, for the next start.</summary>
+/// <summary>The claims that this peer keeps for a key have changed. A host can persist them for the next start.</summary>
 /// <param name="Key">The key.</param>
-/// <param name="Claims">One claim, two that contradict each other, or none any more.</param>
+/// <param name="Claims">One claim, two conflicting claims, or none.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record KeptClaimsChanged(PeerId Key, IReadOnlyList<Claim> Claims) : PeerSignal;
 
@@ -311,7 +310,7 @@ public sealed record LinkClosed(Contact Contact, bool Lost) : PeerSignal;
 public sealed record SendFailed(Contact Contact, Frame? Frame) : PeerSignal;
 
 /// <summary>
-/// Joining has ended, either with contacts or after three attempts without an answer. In the second case the peer keeps trying.
+/// Joining has ended, either with contacts or after three attempts without a response. In the second case the peer keeps trying.
 /// </summary>
 public sealed record JoinCompleted(int Contacts, int Lookups, int Queries) : PeerSignal;
 
@@ -326,9 +325,9 @@ public sealed record MaintenanceCompleted(int Pinged, int Failed, int Lookups, i
 /// </param>
 public sealed record ReachKnown(Broadcast.MessageId Id, long Reached, bool IsComplete) : PeerSignal;
 
-/// <summary>Other peers have taken over a part of a large broadcast of this peer, and spread it to all others.</summary>
+/// <summary>Other peers have acknowledged a part of a large broadcast of this peer, and will forward it.</summary>
 /// <param name="Id">The message's id.</param>
-/// <param name="Bytes">The number of bytes taken over so far.</param>
+/// <param name="Bytes">The number of bytes acknowledged so far.</param>
 /// <param name="Length">The length of the payload.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BroadcastProgressed(Broadcast.MessageId Id, int Bytes, int Length) : PeerSignal;
@@ -362,12 +361,12 @@ public enum SendOutcome
     /// <summary>The target has received the message.</summary>
     Delivered = 0,
 
-    /// <summary>No way to the target was found.</summary>
+    /// <summary>No route to the target was found.</summary>
     NoRoute = 1,
 
-    /// <summary>No answer arrived in time. The target may still have received the message.</summary>
+    /// <summary>No response arrived in time. The target may still have received the message.</summary>
     TimedOut = 2,
 
-    /// <summary>The message was not sent because too many were under way.</summary>
+    /// <summary>The message was not sent because too many were in flight.</summary>
     Busy = 3,
 }

@@ -11,7 +11,7 @@ public static class PeerWiring
     /// <exception cref="ArgumentOutOfRangeException">The signal has no addressee, because a new signal was not wired.</exception>
     public static PeerPart AddresseesOf(PeerSignal signal) => signal switch
     {
-        // Lookups, links and frames tell the routing table what they learn about contacts.
+        // Lookups, links and frames report what they learn about contacts to the routing table.
         ContactSeen or ContactsSeen or RoundTripMeasured or PingAnswered => PeerPart.Table,
         ContactSuspected or ContactDistrusted => PeerPart.Table | PeerPart.Role,
         ContactFailed or QueryReceived => PeerPart.Table,
@@ -83,6 +83,6 @@ public enum PeerPart
     /// <summary><see cref="Supernode.SupernodeComponent"/>, in networks that have roles.</summary>
     Role = 32,
 
-    /// <summary>What keeps claims over a restart, if anything does.</summary>
+    /// <summary>The storage that persists claims across restarts, if there is one.</summary>
     Storage = 64,
 }

@@ -2,11 +2,11 @@ using HyperToken.Overlay.Supernode;
 
 namespace HyperToken.Overlay.Peer;
 
-/// <summary>Asks the owner of the links for <see cref="SendQueuesSampled"/>. One that has no queues need not answer.</summary>
+/// <summary>Requests <see cref="SendQueuesSampled"/> from the owner of the links. A host without send queues need not respond.</summary>
 internal sealed record SendQueuesWanted : PeerSignal
 {
     public static SendQueuesWanted Instance { get; } = new();
 }
 
-/// <summary>The queues of all links that cross a network, one for each contact, as they were at one moment.</summary>
+/// <summary>A snapshot of the send queues of all network links, one for each contact.</summary>
 internal sealed record SendQueuesSampled(IReadOnlyList<SendQueue> Queues, Instant At) : PeerSignal;

@@ -3,7 +3,7 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Overlay.Supernode;
 
 /// <summary>
-/// Adapts a leaf's time-out to the answers of its supernodes. Answers that arrive after the supernode was given up count too.
+/// Adapts a leaf's time-out to the response times of its supernodes. Responses that arrive after the time-out count too.
 /// </summary>
 internal sealed class AnswerTimes
 {
@@ -16,7 +16,7 @@ internal sealed class AnswerTimes
     /// <param name="most">The longest time-out.</param>
     public AnswerTimes(TimeSpan least, TimeSpan most) => _patience = new Patience(least, most);
 
-    /// <summary>The time to wait for an answer.</summary>
+    /// <summary>The time to wait for a response.</summary>
     public TimeSpan Wait => _patience.Wait;
 
     /// <summary>Remembers a supernode that was given up, in case it answers after all.</summary>
@@ -28,9 +28,9 @@ internal sealed class AnswerTimes
         _givenUp.Enqueue((id, askedAt ?? Instant.Zero));
     }
 
-    /// <summary>Records an answer.</summary>
+    /// <summary>Records a response.</summary>
     /// <param name="id">The supernode that answered.</param>
-    /// <param name="askedAt">The time of the first unanswered question, or null if none was open.</param>
+    /// <param name="askedAt">The time of the first unanswered request, or null if none was open.</param>
     /// <param name="now">The current time.</param>
     public void Answered(PeerId id, Instant? askedAt, Instant now)
     {

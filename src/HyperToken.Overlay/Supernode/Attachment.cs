@@ -3,12 +3,12 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Supernode;
 
-/// <summary>What a leaf knows of a supernode that it is attached to, or has asked to attach to.</summary>
+/// <summary>A leaf's view of a supernode that it is attached to, or has asked to attach to.</summary>
 internal sealed class Attachment(SupernodeLoad load, bool wantsPrimary)
 {
     private const int AnswersOfNew = 4;
 
-    /// <summary>Is added to round trips, so that those of a local network differ little.</summary>
+    /// <summary>An offset for round trips, so that the small differences within a local network hardly count.</summary>
     private static readonly TimeSpan Indifference = TimeSpan.FromMilliseconds(20);
 
     private TimeSpan? _roundTrip;
@@ -18,7 +18,7 @@ internal sealed class Attachment(SupernodeLoad load, bool wantsPrimary)
 
     public Contact Contact => Load.Contact;
 
-    /// <summary>Its primary and standby leaves together.</summary>
+    /// <summary>The supernode's primary and standby leaves together.</summary>
     public int Leaves => Load.PrimaryLeaves + Load.StandbyLeaves;
 
     public int NetworkSize { get; private set; }
@@ -31,15 +31,21 @@ internal sealed class Attachment(SupernodeLoad load, bool wantsPrimary)
 
     public Instant DueAt { get; private set; } = Instant.Never;
 
-    /// <summary>The time of the first unanswered question, or null if all were answered.</summary>
+    /// <summary>The time of the first unanswered request, or null if all were answered.</summary>
     public Instant? AskedAt { get; private set; }
 
     public bool IsNewAndNearerThan(Attachment other) => _answers <= AnswersOfNew && DistanceBeside(other) < 0.8;
 
-    /// <summary>Returns the number of leaves, weighted by distance: at twice the round trip of the other, they count 1.4 times.</summary>
+    /// <summary>
+    /// Returns the number of primary leaves, weighted by distance: at twice the round trip of <paramref name="other"/>, they count 1.4
+    /// times.
+    /// </summary>
     public double CostBeside(Attachment other) => Load.PrimaryLeaves * Math.Sqrt(DistanceBeside(other));
 
-    /// <summary>Times an answer. A short one counts at once, because a long one may have waited for a link or a busy machine.</summary>
+    /// <summary>
+    /// Samples the round trip. A lower sample applies at once. A higher one is smoothed, because it may include opening a link or a busy
+    /// machine.
+    /// </summary>
     public void Measure(Instant now)
     {
         _answers++;

@@ -6,15 +6,15 @@ namespace HyperToken.Overlay.Supernode;
 
 /// <summary>
 /// The supernodes of a leaf: a primary that sends it payloads, and standbys that announce message ids. Each gets regular
-/// heartbeats. A supernode that leaves three questions within one heartbeat interval unanswered is replaced, or later if
+/// heartbeats. A supernode that leaves three requests within one heartbeat interval unanswered is replaced, or later if
 /// answers are slow. The leaf attaches to a new primary before it demotes the old one, so it misses nothing.
-/// A leaf with a region wants its primary there, and a standby elsewhere, which outlives the supernodes of the region.
+/// A leaf with a region prefers a primary in that region, and a standby in another region to survive a regional outage.
 /// </summary>
 internal sealed class ChosenSupernodes
 {
     private const int MaxUnanswered = 3;
 
-    /// <summary>The number of questions per heartbeat interval if a supernode does not answer.</summary>
+    /// <summary>The number of requests per heartbeat interval if a supernode does not answer.</summary>
     private const int AsksPerHeartbeat = 4;
 
     /// <summary>The number of heartbeat intervals after which a full supernode may be asked again.</summary>
@@ -90,11 +90,11 @@ internal sealed class ChosenSupernodes
             turn.Send(contact, Register(isPrimary: true));
     }
 
-    /// <summary>Returns the time that the latest answer took. Null if several questions were open, or if a link had to be opened.</summary>
+    /// <summary>Returns the time that the latest response took. Null if several requests were open, or if a link had to be opened.</summary>
     public TimeSpan? RoundTripTo(in PeerId id, Instant now) =>
         Find(id) is { IsAttached: true, Unanswered: 1, AskedAt: { } askedAt } ? now - askedAt : null;
 
-    /// <summary>Processes a supernode's answer.</summary>
+    /// <summary>Processes a supernode's response.</summary>
     /// <returns>Whether the attachments have changed.</returns>
     public bool OnRegistered(Contact from, RegisteredFrame answer, SupernodeDirectory directory, Turn turn)
     {
@@ -130,7 +130,7 @@ internal sealed class ChosenSupernodes
 
     /// <summary>
     /// Asks a supernode immediately because it did not acknowledge a message. That message counts as the first unanswered
-    /// question.
+    /// request.
     /// </summary>
     public void Suspected(in PeerId id, Turn turn)
     {
@@ -154,9 +154,9 @@ internal sealed class ChosenSupernodes
     }
 
     /// <summary>
-    /// Chooses among the leaf's supernodes. From time to time a standby that is less loaded, counting its distance, becomes the primary:
-    /// the larger the difference, the more likely. A new one that is much nearer does so at once. A standby is also exchanged for another supernode now
-    /// and then, so that new supernodes get leaves.
+    /// Balances the load among the leaf's supernodes. From time to time, a standby with a lower distance-weighted load becomes the primary:
+    /// the larger the difference, the more likely. A new standby that is also much nearer is promoted at once. A standby is occasionally
+    /// exchanged for another supernode, so that new supernodes get leaves.
     /// </summary>
     public void Balance(SupernodeDirectory directory, Turn turn)
     {
@@ -178,7 +178,9 @@ internal sealed class ChosenSupernodes
             Exchange(directory, turn);
     }
 
-    /// <summary>Asks for a primary in the leaf's own region, or for a standby in another, if it lacks one and knows of one.</summary>
+    /// <summary>
+    /// Registers with a primary in the leaf's region, or with a standby in another, if the leaf lacks one and knows a candidate.
+    /// </summary>
     private bool TryImproveRegions(Attachment primary, SupernodeDirectory directory, Turn turn)
     {
         if (!turn.Neighbours.Region.IsSet)
@@ -201,7 +203,7 @@ internal sealed class ChosenSupernodes
     private bool IsOnlyForeign(Attachment attachment, Turn turn) =>
         _all.TrueForAll(other => IsForeign(other.Contact, turn) == (other == attachment));
 
-    /// <summary>Draws a further supernode that may have room.</summary>
+    /// <summary>Picks another supernode that may have capacity, at random.</summary>
     private SupernodeDirectory.Known? Draw(SupernodeDirectory directory, Turn turn, Predicate<Contact>? isWanted = null) =>
         directory.Draw(
             _random, known => Find(known.Contact.Id) is null && HasRoom(known, turn.Now) && isWanted?.Invoke(known.Contact) != false);
@@ -216,7 +218,7 @@ internal sealed class ChosenSupernodes
             AskNew(other, isPrimary: false, directory, turn);
     }
 
-    /// <summary>Repeats questions that are due.</summary>
+    /// <summary>Repeats requests that are due.</summary>
     /// <returns>The supernodes that are given up because they did not answer.</returns>
     public IReadOnlyList<Contact> Advance(Turn turn)
     {
@@ -251,15 +253,15 @@ internal sealed class ChosenSupernodes
     private Attachment? Find(PeerId id) => _all.Find(attachment => attachment.Contact.Id == id);
 
     /// <summary>
-    /// Whether a supernode may have room. One that was full some time ago counts as free again, because a leaf that knows no
-    /// other would otherwise never ask it again.
+    /// Whether a supernode may have capacity. A report that it is full expires, because a leaf that knows no other supernode would
+    /// otherwise never retry.
     /// </summary>
     private bool HasRoom(SupernodeDirectory.Known known, Instant now) =>
         known.PrimaryLeaves < _settings.MaxLeaves || now - known.At >= BelievedHeartbeats * _settings.HeartbeatInterval;
 
     private RegisterFrame Register(bool isPrimary) => new(isPrimary, Self.Score, Self.IsEligible);
 
-    /// <summary>Varies the heartbeat interval slightly, so that the leaves of a supernode do not stay synchronised.</summary>
+    /// <summary>Adds jitter to the heartbeat interval, so that the leaves of a supernode do not stay synchronised.</summary>
     private TimeSpan NextHeartbeat() => _settings.HeartbeatInterval + ((_random.Next(64) - 32) * (_settings.HeartbeatInterval / 256));
 
     private void AskNew(SupernodeDirectory.Known known, bool isPrimary, SupernodeDirectory directory, Turn turn)
@@ -278,7 +280,7 @@ internal sealed class ChosenSupernodes
 
     private void MakePrimary(Attachment attachment, Turn turn)
     {
-        // This answers an earlier question, and another supernode has become the primary since.
+        // This answers an earlier request, and another supernode has become the primary since.
         if (!attachment.WantsPrimary)
             return;
 
@@ -288,7 +290,7 @@ internal sealed class ChosenSupernodes
             Ask(old, isPrimary: false, turn);
     }
 
-    /// <summary>Handles a supernode that has no room for another primary leaf and keeps this one as a standby leaf.</summary>
+    /// <summary>Handles a supernode that has no capacity for another primary leaf and keeps this peer as a standby leaf.</summary>
     private void Refused(Attachment attachment, SupernodeDirectory directory, Turn turn)
     {
         attachment.WantsPrimary = false;

@@ -5,8 +5,8 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Supernode;
 
 /// <summary>
-/// The part of the role that relies on supernodes. It finds some and stays attached to them. If there are none or too few, the
-/// peer may become one itself: by election or by invitation.
+/// The leaf side of the role: it finds supernodes and stays attached to them. If there are none or too few, the peer may become a supernode
+/// itself, by election or by invitation.
 /// </summary>
 internal sealed class LeafDuties(
     SupernodeSettings settings, OwnRole own, PeerNeighbours neighbours, SupernodeDirectory directory, RandomSource random)
@@ -31,11 +31,11 @@ internal sealed class LeafDuties(
             Decide(candidacy, turn.Output);
     }
 
-    /// <summary>Looks for supernodes to rely on. If there are none, the best of the peers that look for some becomes one.</summary>
+    /// <summary>Looks for supernodes to attach to. If there are none, the searching peer with the best score becomes a supernode.</summary>
     public void SeekSupernodes(Turn turn)
     {
-        // An attached leaf keeps hearing about supernodes. Without attachments, drop stale entries; otherwise a supernode that was
-        // full once is never asked again.
+        // An attached leaf keeps receiving updates about supernodes. Without attachments, drop stale entries; otherwise a supernode that
+        // was full once is never asked again.
         if (Supernodes.Count == 0)
             directory.ForgetStale();
 
@@ -59,7 +59,7 @@ internal sealed class LeafDuties(
             Ask(directory.BootstrapPeers, turn);
     }
 
-    /// <summary>Processes a supernode's answer, and what it says about others.</summary>
+    /// <summary>Processes a supernode's response, including its list of other supernodes.</summary>
     public void OnRegistered(Contact from, RegisteredFrame answer, Turn turn)
     {
         foreach (var other in answer.Others)
@@ -173,7 +173,10 @@ internal sealed class LeafDuties(
         output.Signal(new MeshWanted([.. Supernodes.ToContacts().Concat(directory.Contacts).DistinctBy(contact => contact.Id)]));
     }
 
-    /// <summary>Detaches from all supernodes because this peer is one now, and tells them and those who look for one.</summary>
+    /// <summary>
+    /// Detaches from all supernodes because this peer has become one. Announces the new role to them, to the election rivals and to the
+    /// bootstrap peers.
+    /// </summary>
     public void End(AnnounceFrame announce, Turn turn)
     {
         foreach (var rival in _election.Rivals.Concat(directory.BootstrapPeers).DistinctBy(contact => contact.Id))
@@ -189,10 +192,10 @@ internal sealed class LeafDuties(
     }
 
     /// <summary>
-    /// Reports the join once the peer has a primary supernode. A peer that was elected while it joined waits until those who were told of
-    /// that have attached to it or have had their time. Before, its broadcasts would reach nobody.
+    /// Reports the join once the peer has a primary supernode. A peer that was elected while joining waits until the peers it has notified
+    /// attach to it, or until a time-out. Until then, its broadcasts would reach nobody.
     /// </summary>
-    /// <remarks>The role has to be published first, because the application may ask something at once.</remarks>
+    /// <remarks>The role has to be published first, because the application may send a request at once.</remarks>
     public void ReportJoin(LeafSet leaves, Turn turn)
     {
         var isElected = _voters is not null
@@ -235,7 +238,7 @@ internal sealed class LeafDuties(
         }
     }
 
-    /// <summary>Records that the peer has joined as a server. Others report that.</summary>
+    /// <summary>Records that the peer joins as a server. <see cref="Joining.Membership"/> reports that join.</summary>
     public void JoinedAsServer() => _isJoinReported = true;
 
     private void Ask(IReadOnlyList<Contact> contacts, Turn turn)
@@ -245,8 +248,8 @@ internal sealed class LeafDuties(
     }
 
     /// <summary>
-    /// Returns the best peer to become a supernode. Peers are mentioned with each of their heartbeats. Each mention counts for
-    /// three, because some may get lost.
+    /// Returns the best peer to become a supernode. A rival's entry is refreshed with each heartbeat. It stays valid for three intervals,
+    /// because heartbeats may get lost.
     /// </summary>
     private Rival BestRival(Instant now) => _election.Best(own.Rival, now + (-3 * settings.HeartbeatInterval));
 

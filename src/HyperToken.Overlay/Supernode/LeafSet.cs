@@ -31,7 +31,7 @@ internal sealed class LeafSet
         _leaves.TryGetValue(contact.Id, out var known);
         var isPrimary = register.IsPrimary && (known is { IsPrimary: true } || Primary < _settings.MaxLeaves);
 
-        // A leaf that asks to be primary but finds no room must look elsewhere, unless it is a standby leaf here already.
+        // If there is no capacity for another primary leaf, the leaf must look elsewhere, unless it is a standby leaf here already.
         var isNewStandby = !isPrimary && known is not { IsPrimary: false };
         if (isNewStandby && (register.IsPrimary || Standby >= _settings.MaxStandbyLeaves))
             return (RegisterOutcome.Full, Remove(contact.Id));
@@ -92,8 +92,8 @@ internal sealed class LeafSet
     /// <param name="random">The peer's source of randomness.</param>
     public Leaf? Best(bool isUrgent, RegionId region, RandomSource random)
     {
-        // With regions, standby leaves count too, or a region with many supernodes would get ever more. A primary leaf of another region
-        // goes first: its region has no supernode with room.
+        // With regions, standby leaves are candidates too; otherwise a region with many supernodes would keep gaining more. A primary leaf
+        // from another region has priority, because its region has no supernode with capacity.
         var candidates = All.Where(leaf => (leaf.IsPrimary || region.IsSet) && leaf.Contact.IsDialable && (isUrgent || leaf.IsEligible));
         var away = candidates.Where(leaf => leaf is { IsPrimary: true, Contact.Region.IsSet: true } && region.IsForeign(leaf.Contact));
         Leaf? best = null;

@@ -31,7 +31,7 @@ public sealed class SupernodeComponent
     private RoutingStrategy _strategy;
     private AutomaticStrategy? _automatic;
 
-    /// <summary>Creates a leaf that knows nobody.</summary>
+    /// <summary>Creates a leaf without contacts.</summary>
     /// <param name="self">The peer's own contact record. Its mode is changed to that of a leaf.</param>
     /// <param name="settings">Limits and intervals.</param>
     /// <param name="random">The peer's source of randomness.</param>
@@ -346,6 +346,6 @@ public sealed class SupernodeComponent
             [.. _supernode.Leaves.All.Where(leaf => !leaf.IsPrimary).Select(leaf => leaf.Contact)])));
     }
 
-    /// <summary>Adds up to a quarter to an interval, so that peers that started together do not stay synchronised.</summary>
+    /// <summary>Adds up to 25 % of jitter to an interval, so that peers that started together do not stay synchronised.</summary>
     private TimeSpan Jittered(TimeSpan interval) => interval + (_random.Next(256) * (interval / 1024));
 }

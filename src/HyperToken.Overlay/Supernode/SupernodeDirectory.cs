@@ -4,18 +4,18 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Supernode;
 
 /// <summary>
-/// The supernodes that a peer has heard of, with their last known loads. Leaves choose their supernodes from it, and supernodes
-/// refer leaves to others with it.
+/// The supernodes that a peer knows, with their last reported loads. Leaves choose their supernodes from this directory, and supernodes use
+/// it for referrals.
 /// </summary>
 internal sealed class SupernodeDirectory
 {
-    /// <summary>The maximum number of supernodes to remember. Beyond it, the one heard of longest ago is forgotten.</summary>
+    /// <summary>The maximum number of entries. Beyond it, the least recently updated entry is evicted.</summary>
     public const int MaxKnown = 128;
 
     /// <summary>The number of heartbeat intervals for which information about a supernode is passed on.</summary>
     public const int FreshHeartbeats = 4;
 
-    /// <summary>The maximum number of supernodes named to a leaf.</summary>
+    /// <summary>The maximum number of supernodes in a referral.</summary>
     private const int MaxNamed = 3;
 
     /// <summary>The maximum number of former supernodes to remember. Beyond it, the oldest is forgotten.</summary>
@@ -31,10 +31,10 @@ internal sealed class SupernodeDirectory
     /// <summary>The number of known supernodes.</summary>
     public int Count => _known.Count;
 
-    /// <summary>The time since which a supernode must have been heard of to be passed on.</summary>
+    /// <summary>Entries last updated before this time are stale, and are not passed on.</summary>
     public Instant FreshSince { get; set; }
 
-    /// <summary>The supernodes heard of lately.</summary>
+    /// <summary>The entries that are not stale.</summary>
     public IEnumerable<Known> Fresh => _known.Values.Where(known => known.At >= FreshSince);
 
     /// <summary>The contacts of all known supernodes.</summary>
@@ -44,8 +44,8 @@ internal sealed class SupernodeDirectory
     public IReadOnlyList<Contact> BootstrapPeers { get; set; } = [];
 
     /// <summary>
-    /// The contacts to try if no supernode is known: the bootstrap peers, and supernodes that were given up or not heard of for
-    /// long. Those may only have been slow, or may be back.
+    /// The contacts to try if no supernode is known: the bootstrap peers, and supernodes that timed out or became stale. Such supernodes
+    /// may only have been slow, or may have restarted.
     /// </summary>
     public IReadOnlyList<Contact> Fallbacks => [.. BootstrapPeers.Concat(_former).DistinctBy(contact => contact.Id)];
 
@@ -62,7 +62,7 @@ internal sealed class SupernodeDirectory
     }
 
     /// <summary>
-    /// Records a load that another peer has reported. What the supernode itself reported before, such as its score, is kept.
+    /// Records a load that another peer has reported. The supernode's score and its estimate of the number of supernodes are kept.
     /// </summary>
     public void HeardOf(SupernodeLoad load, Instant now)
     {
@@ -89,7 +89,6 @@ internal sealed class SupernodeDirectory
         _former.Add(known.Contact);
     }
 
-    /// <summary>Removes supernodes that were not heard of lately.</summary>
     public void ForgetStale()
     {
         foreach (var (id, known) in _known)
@@ -99,7 +98,7 @@ internal sealed class SupernodeDirectory
         }
     }
 
-    /// <summary>Records that a peer cannot be relied on. For a while others are drawn instead of it, if there are any.</summary>
+    /// <summary>Marks a peer as unreliable. For a while, <see cref="Draw"/> prefers any other supernode.</summary>
     public void Distrust(in PeerId id, Instant now)
     {
         if (_distrusted.Count == MaxDistrusted && !_distrusted.ContainsKey(id))
@@ -123,7 +122,7 @@ internal sealed class SupernodeDirectory
         return allowed.Length == 0 ? null : LessLoaded(allowed[random.Next(allowed.Length)], allowed[random.Next(allowed.Length)]);
     }
 
-    /// <summary>Chooses a few supernodes to name to a leaf, the least loaded first. Each is drawn as in <see cref="Draw"/>.</summary>
+    /// <summary>Chooses a few supernodes to refer a leaf to, the least loaded first. Each is picked as in <see cref="Draw"/>.</summary>
     public IReadOnlyList<SupernodeLoad> Name(PeerId asker, Instant since, RandomSource random)
     {
         var named = new List<Known>(MaxNamed);
@@ -144,6 +143,6 @@ internal sealed class SupernodeDirectory
     /// <param name="StandbyLeaves">The number of leaves that get only message ids from it.</param>
     /// <param name="Score">Its score, or 0 if unknown.</param>
     /// <param name="Supernodes">Its estimate of the number of supernodes, or 0 if unknown.</param>
-    /// <param name="At">The time at which this peer last heard of it.</param>
+    /// <param name="At">The time of the last update.</param>
     public sealed record Known(Contact Contact, int PrimaryLeaves, int StandbyLeaves, float Score, int Supernodes, Instant At);
 }

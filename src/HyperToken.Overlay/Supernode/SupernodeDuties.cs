@@ -13,16 +13,16 @@ namespace HyperToken.Overlay.Supernode;
 internal sealed class SupernodeDuties(
     SupernodeSettings settings, OwnRole own, PeerNeighbours neighbours, SupernodeDirectory directory, RandomSource random)
 {
-    /// <summary>The number of supernodes that are told the own load with each heartbeat.</summary>
+    /// <summary>The number of supernodes to which this peer reports its load with each heartbeat.</summary>
     private const int GossipFanOut = 5;
 
-    /// <summary>The maximum number of neighbours named to a leaf as if they were supernodes.</summary>
+    /// <summary>The maximum number of ordinary neighbours that a referral lists as supernodes.</summary>
     private const int MaxNeighboursNamed = 3;
 
     /// <summary>The maximum number of draws to find a contact with an open link.</summary>
     private const int MaxDraws = 4;
 
-    /// <summary>If supernodes are filled to this share with leaves, new ones are accepted even without the minimum requirements.</summary>
+    /// <summary>Above this share of the supernodes' capacity for leaves, candidates need not meet the minimum requirements.</summary>
     private const double NearlyFull = 0.8;
 
     /// <summary>A smaller relative shortage is ignored, because it lies within the error of the estimates.</summary>
@@ -50,10 +50,10 @@ internal sealed class SupernodeDuties(
 
     /// <summary>
     /// Counts or estimates the peers of the network. Without leaves, a complete routing table contains them all. In a full mesh,
-    /// the links are counted instead, because the table has room for only 20 peers of the farther half of the network. If there
-    /// are far fewer links than the table's density suggests, the mesh is not complete yet.
+    /// the links are counted instead, because the table holds only 20 peers of the farther half of the network. If there are far fewer
+    /// links than the table's density suggests, the mesh is not complete yet.
     /// </summary>
-    /// <param name="isMesh">Whether the peer links to every peer it hears of.</param>
+    /// <param name="isMesh">Whether the peer links to every peer that it discovers.</param>
     public SizeSample SizeOfNetwork(bool isMesh)
     {
         var census = Census();
@@ -84,7 +84,7 @@ internal sealed class SupernodeDuties(
         own.Enter(RolePhase.Supernode, turn.Output);
     }
 
-    /// <summary>Goes on after a crash with the leaves of the last snapshot.</summary>
+    /// <summary>Resumes after a crash with the leaves of the last snapshot.</summary>
     public void Restore(RoleSnapshot last, Instant now)
     {
         _enteredAt = now;
@@ -103,7 +103,7 @@ internal sealed class SupernodeDuties(
         turn.Send(from, new RegisteredFrame(outcome, Leaves.Primary, Leaves.Standby, (int)Census().Peers, others, null));
     }
 
-    /// <summary>Removes silent leaves, and tells other supernodes about this one.</summary>
+    /// <summary>Expires unresponsive leaves, and announces this supernode to other supernodes.</summary>
     public void Heartbeat(Turn turn)
     {
         own.HasNews |= Leaves.Expire(turn.Now);
@@ -111,8 +111,8 @@ internal sealed class SupernodeDuties(
         if (settings is { ConfiguredBandwidth: null, IsPermanent: false })
             turn.Signal(SendQueuesWanted.Instance);
 
-        // Two supernodes that join at the same time may not hear of each other. If they are close neighbours, only one can pass
-        // messages on to the other, and every message would have to wait for repair. So look up close neighbours once more.
+        // Two supernodes that join at the same time may not discover each other. If they are close neighbours, each depends on the other to
+        // forward messages, and every message would have to wait for repair. So look up close neighbours once more.
         if (turn.Now < _neighboursDue)
             return;
 
@@ -121,7 +121,7 @@ internal sealed class SupernodeDuties(
     }
 
     /// <summary>Invites a leaf to become a supernode if there are too few.</summary>
-    /// <returns>Whether this one should step down.</returns>
+    /// <returns>Whether this supernode should step down.</returns>
     public bool Evaluate(Turn turn)
     {
         var census = Census();
@@ -137,7 +137,7 @@ internal sealed class SupernodeDuties(
         return (isSurplus || isTooSlow) && directory.Count > 0;
     }
 
-    /// <summary>Becomes a leaf, and refers the own leaves to other supernodes.</summary>
+    /// <summary>Becomes a leaf, and refers this peer's leaves to other supernodes.</summary>
     public void StepDown(IPeerOutput output)
     {
         var others = directory.Name(own.Self.Id, directory.FreshSince, random);
@@ -148,7 +148,7 @@ internal sealed class SupernodeDuties(
         own.Enter(RolePhase.Leaf, output);
         own.SetMode(ContactMode.Leaf, output);
 
-        // Routing tables are mostly mutual, so the contacts in this table rely on the peer. Tell them all.
+        // Routing tables are mostly mutual, so the contacts in this table rely on the peer. Notify them all.
         var announcement = Announcement();
         foreach (var contact in neighbours.Table.Closest(own.Self.Id, neighbours.Table.Count))
             output.Send(contact, announcement);
@@ -188,9 +188,9 @@ internal sealed class SupernodeDuties(
     }
 
     /// <summary>
-    /// Names supernodes that a leaf can go on with if this one dies. With a strategy that has no roles nobody announces itself as
-    /// one, but everybody takes a leaf that cannot be dialled. So some neighbours are named; always the same, because each of them
-    /// takes on a role for it.
+    /// Lists the supernodes that a leaf can fail over to. Under a strategy without roles no peer announces itself as a supernode, but every
+    /// peer accepts a leaf that cannot be dialled. The list then contains neighbours. They are always the same neighbours, because each has
+    /// to start its supernode role for the leaf.
     /// </summary>
     private IReadOnlyList<SupernodeLoad> OthersFor(Contact leaf, bool hasRoles)
     {
@@ -204,8 +204,8 @@ internal sealed class SupernodeDuties(
     }
 
     /// <summary>
-    /// Sends the own load to some supernodes and, from time to time, to a bootstrap peer. A bootstrap peer that is not a
-    /// supernode answers with the ones it knows, which reconnects the halves of a network after a partition.
+    /// Sends this peer's load to some supernodes and, from time to time, to a bootstrap peer. A bootstrap peer that is not a supernode
+    /// responds with the supernodes it knows, which reconnects the halves of a network after a partition.
     /// </summary>
     private void Gossip(IPeerOutput output)
     {

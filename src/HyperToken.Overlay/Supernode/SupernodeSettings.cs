@@ -55,8 +55,8 @@ public sealed record SupernodeSettings
     public int LeavesPerSupernode { get; init; } = 70;
 
     /// <summary>
-    /// The bytes per second that this peer offers to send for others, at least 0. Unless it is set, it is 1,000,000, and the peer's score
-    /// counts less for an hour after its links were saturated at a lower rate.
+    /// The bytes per second that this peer offers to send for other peers, at least 0. If it is not set, the peer assumes 1,000,000. If its
+    /// links then saturate at a lower rate, its score uses the measured rate for an hour.
     /// </summary>
     public double Bandwidth
     {

@@ -6,14 +6,14 @@ internal interface INodeComponent
     /// <summary>The time at which <see cref="Advance"/> has to be called next. After an input it has usually passed.</summary>
     Instant NextDeadline { get; }
 
-    /// <summary>Takes an input. The work that it causes may wait for <see cref="Advance"/>, so that many inputs share it.</summary>
+    /// <summary>Processes an input. The resulting work may be deferred to <see cref="Advance"/>, so that inputs are batched.</summary>
     void Handle(NodeSignal signal, Instant now);
 
-    /// <summary>Does everything that the inputs have made possible, and everything that is due.</summary>
+    /// <summary>Does the deferred work, and everything that is due.</summary>
     void Advance(Instant now);
 }
 
-/// <summary>Carries signals to the parts that <see cref="NodeWiring"/> names. No call may enter the sender again.</summary>
+/// <summary>Carries signals to the parts that <see cref="NodeWiring"/> names. An implementation must not re-enter the sender.</summary>
 internal interface INodeOutput
 {
     void Signal(NodeSignal signal);
@@ -22,13 +22,13 @@ internal interface INodeOutput
 /// <summary>A message between the parts of a node. It is data, and its sender does not change it afterwards.</summary>
 internal abstract record NodeSignal;
 
-/// <summary>A request. If it has a caller, that gets an <see cref="Answer"/>.</summary>
+/// <summary>A request. Its caller, if there is one, receives an <see cref="Answer"/>.</summary>
 internal abstract record NodeRequest : NodeSignal
 {
     public HostRef Caller { get; init; }
 }
 
-/// <summary>Stands for something of the host, such as an actor or a caller. The core only compares it and hands it back.</summary>
+/// <summary>An opaque handle to an object of the host, such as an actor or a caller. The core only compares it and hands it back.</summary>
 internal readonly record struct HostRef(object? Target)
 {
     public static HostRef None => default;
@@ -41,7 +41,7 @@ internal abstract record ComponentContext(INodeOutput Output)
 
     public Instant Now { get; set; }
 
-    /// <summary>Whether a time has come. If not, the component advances again at that time, so nothing has to poll.</summary>
+    /// <summary>Whether a time has been reached. If not, this schedules a wake-up for that time, so nothing has to poll.</summary>
     public bool HasCome(Instant time)
     {
         if (Now < time)
@@ -52,7 +52,7 @@ internal abstract record ComponentContext(INodeOutput Output)
 
     public void WakeAt(Instant time) => _deadline = Instant.Min(_deadline, time);
 
-    /// <summary>Returns the earliest time that was asked for since the last call.</summary>
+    /// <summary>Returns the earliest wake-up that was scheduled since the last call.</summary>
     public Instant TakeDeadline()
     {
         (var deadline, _deadline) = (_deadline, Instant.Never);
@@ -63,7 +63,7 @@ internal abstract record ComponentContext(INodeOutput Output)
 
     public void Warn(string subject, string message) => Signal(new Warning(subject, message));
 
-    /// <summary>Ends a request, unless nobody waits for it.</summary>
+    /// <summary>Responds to a request, if it has a caller.</summary>
     public void Answer(HostRef caller, object? result = null)
     {
         if (caller != HostRef.None)

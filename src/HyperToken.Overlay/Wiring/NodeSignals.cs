@@ -15,19 +15,19 @@ internal sealed record NeighbourLinked(Contact Contact, string? Member, LinkAbil
 
 internal sealed record NeighbourUnlinked(PeerId Id) : NodeSignal;
 
-/// <summary>A peer has neither a link nor a place in the routing table any more.</summary>
+/// <summary>A peer is now neither linked nor in the routing table.</summary>
 internal sealed record NeighbourGone(PeerId Id) : NodeSignal;
 
-/// <summary>Lists the other members of the cluster, reachable or not. It comes only while this node is a member itself.</summary>
+/// <summary>Lists the other members of the cluster, reachable or not. It is sent only while this node is a member itself.</summary>
 internal sealed record MembersChanged(IReadOnlyList<string> Others) : NodeSignal;
 
-/// <summary>The peer has begun or ended its first search for its network.</summary>
+/// <summary>The peer has started or finished its first attempt to join the network.</summary>
 internal sealed record JoiningChanged(bool IsJoining) : NodeSignal;
 
 /// <summary>Opens a link, unless there is one.</summary>
 internal sealed record Connect(Contact To) : NodeSignal;
 
-/// <summary>Ends a request of the application. Most requests have no result.</summary>
+/// <summary>The response to a request of the application. Most requests have no result.</summary>
 internal sealed record Answer(HostRef Caller, object? Result) : NodeSignal;
 
 /// <summary>Warns the operator. A host may leave out warnings that repeat a subject.</summary>

@@ -12,7 +12,7 @@ internal static class NodeWiring
     /// <exception cref="ArgumentOutOfRangeException">The signal has no addressee, because a new signal was not wired.</exception>
     public static NodePart AddresseesOf(NodeSignal signal) => signal switch
     {
-        // The peer reports what it hears, and does what needs its links.
+        // The peer reports what it receives, and handles everything that needs its links.
         NeighbourLinked or NeighbourUnlinked or MembersChanged => NodePart.Log | NodePart.Topics,
         BroadcastsKept or LogFrameArrived or PeerCrashed or MemberVacant or DirectoryFound or HandOverLog => NodePart.Log,
         BroadcastsHeard or OwnObjectBroadcast or PacketArrived or NeighbourGone or JoiningChanged => NodePart.Topics,

@@ -1,8 +1,8 @@
 namespace HyperToken.Overlay.Wiring;
 
 /// <summary>
-/// The last steps of an orderly stop, after the subscriptions and the topics have ended. The peer waits until its own messages are
-/// acknowledged and its log has handed over, or until that has taken too long. Otherwise a message that only this node has would be lost.
+/// The last steps of a graceful shutdown, after the subscriptions and the topics have stopped. The peer waits until its own messages are
+/// acknowledged and its log is handed over, or until a deadline. Otherwise a message that only this node has would be lost.
 /// </summary>
 internal sealed class PeerDeparture
 {
@@ -37,9 +37,9 @@ internal sealed class PeerDeparture
 
     public void Begin(Instant deadline) => (_step, NextDeadline) = (Step.Sending, deadline);
 
-    /// <summary>Returns true once, when the peer has to send its log <see cref="Log.HandOverLog"/>.</summary>
+    /// <summary>Returns true once, when the peer has to send <see cref="Log.HandOverLog"/> to its log.</summary>
     /// <param name="hasLog">Whether the log runs.</param>
-    /// <param name="isAllSent">Whether no own message waits for the links.</param>
+    /// <param name="isAllSent">Whether all messages of this peer have been passed to the links.</param>
     /// <param name="now">The current time.</param>
     public bool TryBeginHandOver(bool hasLog, bool isAllSent, Instant now)
     {

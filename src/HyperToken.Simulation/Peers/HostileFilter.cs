@@ -6,8 +6,8 @@ using HyperToken.Simulation.Options;
 namespace HyperToken.Simulation.Peers;
 
 /// <summary>
-/// Makes one peer hostile: it changes what the honest protocol inside receives and sends. The protocol gets every broadcast with
-/// nobody to serve, so it has the message and lists it in digests like everybody, which makes others ask it in vain.
+/// Makes one peer hostile by altering the frames that its honest protocol receives and sends. The protocol receives every broadcast with no
+/// subtree to serve. So it has the message and lists it in digests, and other peers request it in vain.
 /// </summary>
 internal sealed class HostileFilter
 {
@@ -32,7 +32,7 @@ internal sealed class HostileFilter
     /// <summary>Whether this peer forwards a frame after <see cref="Delay"/>.</summary>
     public bool Delays(Frame frame) => _withBroadcasts == HostileConduct.Delay && frame is BroadcastFrame { Header: { Plan: not BroadcastPlan.Repair, Height: > 0 } };
 
-    /// <summary>Returns what the protocol inside receives.</summary>
+    /// <summary>Returns the frame that the honest protocol receives instead.</summary>
     public Frame FilterIncoming(Frame frame)
     {
         switch (frame)

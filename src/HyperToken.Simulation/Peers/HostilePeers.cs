@@ -5,7 +5,7 @@ using HyperToken.Simulation.Runs;
 
 namespace HyperToken.Simulation.Peers;
 
-/// <summary>Knows which peers are hostile, as they know it of each other.</summary>
+/// <summary>The hostile peers of a simulation. They collude, so each knows all the others.</summary>
 internal sealed class HostilePeers
 {
     private static readonly HostileConduct[] WithBroadcasts = [HostileConduct.Drop, HostileConduct.Delay, HostileConduct.Claim];
@@ -16,7 +16,7 @@ internal sealed class HostilePeers
     private readonly HostileConduct _conduct;
     private readonly ulong _seed;
 
-    /// <summary>Draws the hostile peers. The first peer is none, because everybody joins through it.</summary>
+    /// <summary>Picks the hostile peers at random. The first peer is always honest, because it is the bootstrap peer.</summary>
     public HostilePeers(HostileOptions options, ulong seed, int peers)
     {
         _conduct = options.Conduct;
@@ -43,7 +43,9 @@ internal sealed class HostilePeers
 
     public bool Contains(int peer) => _isHostile[peer];
 
-    /// <summary>Returns what a hostile peer does with broadcasts, or 0 if it treats them like everybody, and whether it lies.</summary>
+    /// <summary>
+    /// Returns what a hostile peer does with broadcasts, or 0 if it forwards them honestly, and whether it lies in lookups.
+    /// </summary>
     public (HostileConduct WithBroadcasts, bool Lies) ConductOf(int peer)
     {
         var chosen = Array.FindAll(WithBroadcasts, conduct => _conduct.HasFlag(conduct));

@@ -47,7 +47,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
         _queues = null;
     }
 
-    /// <summary>After a restart, refuses the links from before, so that their other ends learn of it.</summary>
+    /// <summary>After a restart, resets the links from before the crash.</summary>
     public void ResetOldLinks(Instant now)
     {
         ResetLinks(_oldLinks, now);
@@ -158,7 +158,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
 
     private readonly bool HasLink(Contact contact) => _links?.Has(contact.Id) ?? _peer!.Peer.Neighbours.HasLink(contact.Id);
 
-    /// <summary>Opens a link. The machine accepts frames for it at once, but the protocol is told only when it is open.</summary>
+    /// <summary>Opens a link. The machine accepts frames for it at once, but notifies the protocol only when the link is open.</summary>
     private void Dial(Contact contact, int receiver, Instant now)
     {
         if (!world.Options.DialCost)
@@ -206,8 +206,7 @@ internal struct NetworkAdapter(SimulationWorld world, Worker worker, int index)
     }
 
     /// <summary>
-    /// Tells the other side that a link was opened. If a partition is in the way, this side is told later that the link is
-    /// broken.
+    /// Notifies the other side that a link was opened. Across a partition, the link times out on this side instead.
     /// </summary>
     private void NotifyOpened(Contact contact, int receiver, bool isNew, Instant now)
     {

@@ -4,7 +4,7 @@ using HyperToken.Overlay.Kademlia;
 
 namespace HyperToken.Simulation.Peers;
 
-/// <summary>An action of a peer's user, or an event that befalls its machine.</summary>
+/// <summary>An action of a peer's user, or an event such as a crash.</summary>
 internal abstract record PeerCommand
 {
     /// <summary>Starts the peer and joins through other peers.</summary>

@@ -42,7 +42,7 @@ internal sealed class PeerLinks
     /// <summary>Removes a link. Returns false if there was none.</summary>
     public bool Closed(in PeerId id) => _links.Remove(id);
 
-    /// <summary>Returns the links to close to make room for the newest one (see <see cref="LinkBudget"/>).</summary>
+    /// <summary>Returns the links to close so that the newest one is within the limit (see <see cref="LinkBudget"/>).</summary>
     public IReadOnlyList<Contact> Excess(Contact newest, int maxLinks, NeighbourSnapshot table, RoleSnapshot? role)
     {
         if (_links.Count <= maxLinks)
@@ -55,7 +55,7 @@ internal sealed class PeerLinks
 }
 
 /// <summary>
-/// Tells a peer that the other side has opened or closed a link. Links are connections, so notices are never lost, except in a
+/// Notifies a peer that the other side has opened or closed a link. Links are connections, so notices are never lost, except in a
 /// partition.
 /// </summary>
 internal sealed class LinkNotice
@@ -76,7 +76,7 @@ internal sealed class LinkNotice
 /// <param name="Other">The index of the peer at the other end.</param>
 internal sealed record LinkDialled(int Other);
 
-/// <summary>Reports that a peer's machine gives up a link that carries nothing.</summary>
+/// <summary>Reports that a link, or the attempt to open it, has timed out.</summary>
 /// <param name="Other">The index of the peer at the other end.</param>
 /// <param name="IsLost">Whether the link was open before. Otherwise the attempt to open it has failed.</param>
 internal sealed record LinkBreak(int Other, bool IsLost)

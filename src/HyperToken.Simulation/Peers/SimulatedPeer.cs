@@ -69,7 +69,7 @@ internal sealed class SimulatedPeer : IPeerOutput
     /// <summary>The number of lookups and other tasks from the simulation that have not ended.</summary>
     public int OpenTasks { get; private set; }
 
-    /// <summary>The number of own broadcasts that wait to be published, sent or acknowledged.</summary>
+    /// <summary>The number of this peer's broadcasts that wait to be published, sent or acknowledged.</summary>
     public int OpenBroadcasts => (_gate?.Waiting ?? 0) + (_peer?.Peer.OwnUnacknowledged ?? 0);
 
     public Instant NextDeadline => _peer?.NextDeadline ?? Instant.Never;
@@ -299,8 +299,8 @@ internal sealed class SimulatedPeer : IPeerOutput
     }
 
     /// <summary>
-    /// Lets a frame wait until the peer has received all of it and has processed those that arrived before it, if its bandwidth or its
-    /// processing is limited. A wait that ends within the current window is too short to matter.
+    /// Delays a frame until the peer has received all of it and has processed earlier frames, if the peer's bandwidth or processing rate is
+    /// limited. A delay that ends within the current time window is too short to matter.
     /// </summary>
     private bool MustWait(in SimulatedEvent item)
     {

@@ -1,9 +1,9 @@
 namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
-/// Offers a repaired message to this peer's nearest neighbours. A peer that got a message only by repair was skipped, most
-/// likely together with its neighbours, because they were in the same subtree. Offering it at once is faster than waiting for
-/// digests. The pace is limited, so that a peer that catches up on hundreds of messages does not offer them all.
+/// Limits the rate at which repaired messages are offered to this peer's nearest neighbours. A peer that got a message only by repair was
+/// skipped, most likely together with its neighbours in the same subtree. An immediate offer is faster than waiting for digests. The limit
+/// keeps a peer that catches up on hundreds of messages from offering them all.
 /// </summary>
 internal sealed class Aftercare
 {
@@ -20,7 +20,7 @@ internal sealed class Aftercare
     /// <param name="window">The time for which messages are kept.</param>
     public Aftercare(TimeSpan window) => _maxAge = window / 4;
 
-    /// <summary>Whether to offer a message of this age now. A positive answer uses up the current turn.</summary>
+    /// <summary>Whether to offer a message of this age now. If so, the next offer has to wait for one interval.</summary>
     public bool TryBegin(TimeSpan age, Instant now)
     {
         if (now < _next || age > _maxAge)

@@ -28,7 +28,7 @@ internal sealed class AnswerTimeouts
     /// <summary>Loads that differ by only a few payloads count as equal.</summary>
     private const float Indifference = 10;
 
-    /// <summary>The upper limit of the time-out, however slow the answers are.</summary>
+    /// <summary>The upper limit of the time-out, however slow the responses are.</summary>
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(10);
 
     private const int LateMicros = 50_000;
@@ -37,15 +37,17 @@ internal sealed class AnswerTimeouts
     private const int ChunkPatience = 2;
 
     /// <summary>
-    /// From this lateness on, chunks get more time. With 100 Mbit/s, a message of 1 MB leaves within less, and a lost chunk should not wait
-    /// longer.
+    /// The delay above which chunks get a longer time-out. At 100 Mbit/s, a message of 1 MB is sent in less time, and the retry of a lost
+    /// chunk should not be delayed there.
     /// </summary>
     private static readonly TimeSpan SlowConnection = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>In a busy network every contact is heard of more often than this.</summary>
+    /// <summary>In a busy network, frames from every contact arrive at shorter intervals than this.</summary>
     private static readonly TimeSpan LongSilence = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>If all answers of a contact are late for this long, the way to it has become longer, and its old round trips no longer count.</summary>
+    /// <summary>
+    /// If all responses of a contact are late for this long, its network path has changed, and its minimum round trip is reset.
+    /// </summary>
     private static readonly TimeSpan LongerWayAfter = TimeSpan.FromSeconds(30);
 
     private readonly TreeSettings _settings;
@@ -55,32 +57,32 @@ internal sealed class AnswerTimeouts
 
     public AnswerTimeouts(TreeSettings settings) => _settings = settings;
 
-    /// <summary>Whether answers have been so late recently that it takes more than chance to explain it.</summary>
+    /// <summary>Whether recent responses were later than jitter can explain.</summary>
     public bool AreLate => _lateness >= LateMicros;
 
-    /// <summary>By how much the latest answers exceeded the shortest round trip of their contact, with more weight on late ones.</summary>
+    /// <summary>By how much the latest responses exceeded the shortest round trip of their contact, with more weight on late ones.</summary>
     public TimeSpan Lateness => TimeSpan.FromMicroseconds(_lateness);
 
-    /// <summary>The average number of payloads that other peers have forwarded lately.</summary>
+    /// <summary>The average number of payloads that other peers have forwarded recently.</summary>
     public float MeanLoad { get; private set; }
 
-    /// <summary>The number of contacts that did not answer and have not been heard from since.</summary>
+    /// <summary>The number of contacts that have timed out and have sent nothing since.</summary>
     public int Doubts { get; private set; }
 
-    /// <summary>Returns the time to wait for an answer.</summary>
+    /// <summary>Returns the time to wait for a response.</summary>
     /// <param name="contact">The contact.</param>
     /// <param name="neighbours">
     /// The peer's routing table, which may know the round trip, and its links. Without a link, the time to open one is added.
     /// </param>
     public TimeSpan Of(Contact contact, PeerNeighbours neighbours) => Of(contact, neighbours, isDoubled: true);
 
-    /// <summary>Returns the time to wait without doubling for earlier silences: the time an answer takes if it comes at all.</summary>
+    /// <summary>Returns the time-out without back-off: the time that a response takes if it arrives at all.</summary>
     public TimeSpan OnceOf(Contact contact, PeerNeighbours neighbours) => Of(contact, neighbours, isDoubled: false);
 
     /// <summary>
-    /// Returns the time at which a chunk counts as lost, or zero if its regular time-out was enough. While answers are late, it may still
-    /// wait behind others for this peer's own connection. Answers to those have just told how long that takes, so call this when the
-    /// regular time-out is over.
+    /// Returns the time at which a chunk counts as lost, or zero if its regular time-out applies. While responses are late, the chunk may
+    /// still be queued on this peer's own connection. Call this when the regular time-out has expired: by then, the responses to earlier
+    /// chunks have revealed the queueing delay.
     /// </summary>
     public Instant DueAtOfChunk(Instant sentAt, Contact contact, PeerNeighbours neighbours) =>
         Lateness >= SlowConnection ? sentAt + (ChunkPatience * Of(contact, neighbours)) : Instant.Zero;
@@ -102,8 +104,8 @@ internal sealed class AnswerTimeouts
     }
 
     /// <summary>
-    /// Takes a contact's round trip in the routing table for the shortest possible one, if nothing was measured here. When a peer sends
-    /// many chunks at once over a slow connection, even the first answers tell it that they are late.
+    /// Initialises a contact's minimum round trip from the routing table, if none was measured here. Then even the first responses reveal
+    /// the queueing delay when a peer sends many chunks over a slow connection.
     /// </summary>
     public void ExpectAtBest(Contact contact, NeighbourSnapshot table)
     {
@@ -135,8 +137,8 @@ internal sealed class AnswerTimeouts
     }
 
     /// <summary>
-    /// Learns from each contact how busy all of them are. In a busy network, answers of every contact take longer at the same time, and most
-    /// contacts have not answered lately.
+    /// Updates the delay estimate that all contacts share. In a busy network, the responses of all contacts slow down together, and most
+    /// contacts have no recent sample.
     /// </summary>
     private void NoteLateness(ref Estimate estimate, int micros, CoarseTime now)
     {
@@ -185,7 +187,7 @@ internal sealed class AnswerTimeouts
         estimate.Frames++;
     }
 
-    /// <summary>The number of frames that a contact has sent since this was first asked. While it grows, the contact is alive.</summary>
+    /// <summary>The number of frames received from a contact since tracking began. While it grows, the contact is alive.</summary>
     public uint FramesOf(Contact contact) => Change(contact).Frames;
 
     /// <summary>Whether a contact did not answer in time, and has sent nothing else for some time after that.</summary>
@@ -223,7 +225,7 @@ internal sealed class AnswerTimeouts
         // A single silence may be a lost frame, so the time-out doubles only from the second one on.
         var doubled = timeout * (1 << Math.Clamp(silences - 1, 0, 8));
 
-        // If answers take longer than the configured maximum, as on a busy machine, wait for them anyway. Repeating the message
+        // If responses take longer than the configured maximum, as on a busy machine, wait for them anyway. Repeating the message
         // would only add work.
         var late = timeout < Longest ? timeout : Longest;
         var most = late < _settings.MaxTimeout ? _settings.MaxTimeout : late;

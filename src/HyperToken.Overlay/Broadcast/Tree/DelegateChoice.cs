@@ -5,8 +5,8 @@ namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
 /// Chooses the delegate for a subtree: the nearest trusted contact by round trip. Contacts that forward a lot count as much
-/// farther away. Otherwise the peers that are close to many, or known to many, would do all the work. Contacts that have
-/// broken their word lately count as farther away still.
+/// farther away. Otherwise the peers that are close to many, or known to many, would do all the work. Contacts with recent faults count as
+/// farther away still.
 /// </summary>
 internal static class DelegateChoice
 {
@@ -27,7 +27,7 @@ internal static class DelegateChoice
     /// <param name="settings">The number of contacts to compare, and the cost of opening a link.</param>
     /// <param name="turn">The peer's links and the current time.</param>
     /// <param name="random">The peer's source of randomness.</param>
-    /// <param name="scores">What contacts did wrong.</param>
+    /// <param name="scores">The contacts' recent faults.</param>
     public static Contact? Of(ReadOnlySpan<Candidate> candidates, TreeSettings settings, Turn turn, RandomSource random, NeighbourScores scores)
     {
         Contact? best = null;

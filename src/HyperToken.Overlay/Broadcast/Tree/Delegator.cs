@@ -7,8 +7,8 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
-/// Divides the peers that a message has to reach into subtrees, and chooses a delegate for each. From there on,
-/// <see cref="SubtreeFailover"/> looks after them. Every header here is that of the next hop.
+/// Divides the peers that a message has to reach into subtrees, and chooses a delegate for each. <see cref="SubtreeFailover"/> then handles
+/// retries. Every header here is that of the next hop.
 /// </summary>
 internal sealed class Delegator(
     TreeSettings settings,
@@ -28,7 +28,7 @@ internal sealed class Delegator(
         var mode = held.Length >= settings.OfferFirstBytes ? ServeMode.Offer : ServeMode.Send;
         var entered = 0;
 
-        // A count of the reached peers takes one tree for all regions, because a courier is in two trees and would spoil it.
+        // Counting the reached peers needs a single tree for all regions: a courier is in two trees and would distort the count.
         if (height == PeerId.Bits && header is { Scope: null, WantsReach: false } && turn.Neighbours.Region.IsSet)
             (entered, header) = EnterOtherRegions(held, header, mode, turn);
 
@@ -46,11 +46,11 @@ internal sealed class Delegator(
             Serve(held, header, served, height, isNewTree ? ServeMode.Send : ServeMode.Offer, turn);
     }
 
-    /// <inheritdoc cref="Aftercare"/>
+    /// Offers a repaired message to the nearest neighbours; see <see cref="Aftercare"/>.
     public void OfferToNearest(HeldMessage held, in HopHeader header, Turn turn) =>
         Serve(held, header, 0, turn.Neighbours.Table.NearHeight, ServeMode.Aftercare, turn);
 
-    /// <summary>Lets another peer spread a chunk to everybody.</summary>
+    /// <summary>Delegates the whole network to another peer for one chunk.</summary>
     public void HandOn(Contact first, HeldMessage chunk, in HopHeader header, Turn turn) =>
         failover.Begin(new SubtreeTask(TreeMessage.Of(chunk, header), first, length: 0, isComplete: false), first, turn);
 
@@ -62,7 +62,7 @@ internal sealed class Delegator(
     }
 
     /// <summary>Serves a subtree that does not contain this peer, by offering the message to the contacts it knows there.</summary>
-    /// <returns>The task, or null if it knows nobody there.</returns>
+    /// <returns>The task, or null if this peer has no contact in the subtree.</returns>
     public SubtreeTask? ServeElsewhere(HeldMessage held, in HopHeader header, in Subtree subtree, Turn turn)
     {
         foreach (ref readonly var entry in turn.Neighbours.Table.BucketOf(subtree.Point))
@@ -100,7 +100,7 @@ internal sealed class Delegator(
     /// <returns>The number of subtrees.</returns>
     private int Serve(HeldMessage held, in HopHeader header, int from, int below, ServeMode mode, Turn turn, PeerId? origin = null)
     {
-        // The work of a courier must not count when the tree of its own region asks what it has served.
+        // A courier serves another region's tree. That must not count as served in the tree of its own region.
         if (header.Scope.Includes(turn.Neighbours.Region))
             (held.Served, held.Scope) = ((ushort)Math.Max(held.Served, below), held.Scope ?? header.Scope);
 
@@ -131,7 +131,7 @@ internal sealed class Delegator(
                 NeedsCourier = part.NeedsCourier,
             };
 
-            // An offer has no scope, so each peer answers it for its own region. That says too little if it is to serve others.
+            // An offer has no scope, so a peer answers it only for its own region. A delegate for other regions needs the payload.
             var servesOthers = part.NeedsCourier || (hasLostScope && part is not { IsComplete: true, Count: 1 });
             Begin(task, candidates, servesOthers ? ServeMode.Send : mode, turn);
         }
@@ -155,7 +155,7 @@ internal sealed class Delegator(
         var table = turn.Neighbours.Table;
         var fanOut = header.Plan == BroadcastPlan.Supernode ? meshFanOut : settings.FanOut;
 
-        // An origin that knows everybody sends to everybody. Sparing it would cost the others a second hop and a signature check.
+        // An origin that knows all peers sends to each directly. A lower fan-out would cost them a second hop and a signature check.
         if (held.Hops > 0 || table.Count > table.K)
             fanOut = FanOutBudget.Of(fanOut, failover.Load.Read(turn.Now), timeouts.MeanLoad, header.Hops, below);
 

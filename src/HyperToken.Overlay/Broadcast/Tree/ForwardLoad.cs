@@ -3,7 +3,7 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
-/// Counts the payloads that this peer has forwarded lately. The count decays to about a third in five minutes. Acknowledgements
+/// Counts the payloads that this peer has forwarded recently. The count decays to about a third in five minutes. Acknowledgements
 /// carry it, so that peers can spare contacts that are known to many and would be chosen as delegates too often.
 /// </summary>
 internal sealed class ForwardLoad
@@ -45,7 +45,7 @@ internal sealed class ForwardLoad
 /// </summary>
 internal static class FanOutBudget
 {
-    /// <summary>Differences of fewer payloads than this are considered chance.</summary>
+    /// <summary>Differences of fewer payloads than this count as noise.</summary>
     private const double Indifference = 100;
     private const int Steepness = 6;
 
@@ -94,7 +94,7 @@ internal static class FanOutBudget
     /// for each other, and others can forward them sooner.
     /// </summary>
     /// <param name="fanOut">The number of subtrees for a small message.</param>
-    /// <param name="lateness">By how much answers were late recently.</param>
+    /// <param name="lateness">By how much responses were late recently.</param>
     public static int OfChunk(int fanOut, TimeSpan lateness)
     {
         var most = Math.Min(fanOut, MostOfChunk);

@@ -3,7 +3,7 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Overlay.Broadcast.Tree;
 
-/// <summary>The offers for one subtree: the contacts that were offered the message, how often, and their answers.</summary>
+/// <summary>The offers for one subtree: the contacts that were offered the message, how often, and their responses.</summary>
 internal sealed class OfferRound
 {
     private readonly List<Asked> _asked = [];
@@ -35,7 +35,7 @@ internal sealed class OfferRound
     /// <summary>Whether a contact was asked in the current round.</summary>
     public bool IsInRound(Contact contact) => IndexOf(contact.Id) is >= 0 and var index && _asked[index].IsInRound;
 
-    /// <summary>Begins a new round. Earlier answers no longer count.</summary>
+    /// <summary>Begins a new round. Earlier responses no longer count.</summary>
     public void Begin(Instant now)
     {
         Since = now;
@@ -53,8 +53,8 @@ internal sealed class OfferRound
             _asked[index] = _asked[index] with { Tries = _asked[index].Tries + 1, IsInRound = true };
     }
 
-    /// <summary>Records an answer.</summary>
-    /// <returns>The number of times that the contact was asked, or 0 if no answer was expected in this round.</returns>
+    /// <summary>Records a response.</summary>
+    /// <returns>The number of times that the contact was asked, or 0 if no response was expected in this round.</returns>
     public int Answered(Contact contact, Answer answer)
     {
         if (IndexOf(contact.Id) is not (>= 0 and var index) || _asked[index] is not { IsInRound: true, Answer: Answer.None } asked)
@@ -71,7 +71,7 @@ internal sealed class OfferRound
             _asked[index] = _asked[index] with { Tries = byte.MaxValue, Answer = Answer.Unreachable };
     }
 
-    /// <summary>Counts the contacts, without the delegate, that gave this answer.</summary>
+    /// <summary>Counts the contacts, without the delegate, that gave this response.</summary>
     public int Count(Answer answer, Contact? but)
     {
         var count = 0;
@@ -81,7 +81,7 @@ internal sealed class OfferRound
         return count;
     }
 
-    /// <summary>Returns the first contact that gave this answer, or null.</summary>
+    /// <summary>Returns the first contact that gave this response, or null.</summary>
     public Contact? First(Answer answer)
     {
         foreach (ref readonly var asked in CollectionsMarshal.AsSpan(_asked))
@@ -104,10 +104,10 @@ internal sealed class OfferRound
         return -1;
     }
 
-    /// <summary>A contact's answer to an offer.</summary>
+    /// <summary>A contact's response to an offer.</summary>
     internal enum Answer : byte
     {
-        /// <summary>No answer yet.</summary>
+        /// <summary>No response yet.</summary>
         None = 0,
 
         /// <summary>It needs the message.</summary>

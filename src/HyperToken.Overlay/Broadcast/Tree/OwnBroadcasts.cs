@@ -18,10 +18,10 @@ internal sealed class OwnBroadcasts
     /// <summary>The number of messages with unserved subtrees.</summary>
     public int Unacknowledged { get; private set; }
 
-    /// <summary>The number of envelopes whose acknowledgements the next one may have to wait for.</summary>
+    /// <summary>The number of envelopes that occupy the publish window.</summary>
     public int UnderWay { get; private set; }
 
-    /// <summary>The envelopes that some receiver which still answers has yet to acknowledge, without chunks.</summary>
+    /// <summary>The envelopes that a responsive receiver has yet to acknowledge, without chunks.</summary>
     public (int Envelopes, int Bytes) Awaited { get; private set; }
 
     /// <summary>The number of envelopes from leaves with unserved subtrees.</summary>
@@ -37,7 +37,7 @@ internal sealed class OwnBroadcasts
         TakenOver++;
     }
 
-    /// <summary>Records that this peer has published a message. The next one does not wait for chunks of large messages.</summary>
+    /// <summary>Records that this peer has published a message. Chunks of large messages do not occupy the publish window.</summary>
     public void Published(TreeMessage message)
     {
         message.IsOwnUnacknowledged = true;
@@ -50,7 +50,7 @@ internal sealed class OwnBroadcasts
         Awaited = (Awaited.Envelopes + 1, Awaited.Bytes + message.Held.Length);
     }
 
-    /// <summary>Lets the next message go, once enough subtrees have acknowledged this one or are silent.</summary>
+    /// <summary>Releases a message's slot in the publish window once enough subtrees have acknowledged it or are unresponsive.</summary>
     /// <param name="message">Any message that this peer forwards.</param>
     /// <param name="hasAnswered">Whether a subtree has just answered.</param>
     /// <param name="now">The current time.</param>

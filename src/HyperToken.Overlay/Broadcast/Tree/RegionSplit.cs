@@ -7,11 +7,13 @@ namespace HyperToken.Overlay.Broadcast.Tree;
 
 /// <summary>
 /// Chooses the other regions that get a tree of their own, so that a broadcast enters each of them once. One more tree reaches all
-/// remaining peers, so nobody depends on the root knowing of its region.
+/// remaining peers, so a peer is reached even if the root does not know its region.
 /// </summary>
 internal static class RegionSplit
 {
-    /// <summary>A delegate without a region serves all regions in its subtree. More of them than this cause too many duplicates.</summary>
+    /// <summary>
+    /// A delegate without a region serves all regions in its subtree. A larger share of such contacts causes too many duplicates.
+    /// </summary>
     private const double MaxShareWithoutRegion = 0.25;
 
     /// <summary>Returns the regions, each with the contacts through which a broadcast could enter it.</summary>

@@ -44,7 +44,7 @@ internal sealed class Substitutes
 
     /// <summary>
     /// Returns the nearest delegate of another subtree that has acknowledged the message. It knows other peers in this subtree.
-    /// Null if there is none, if one was asked before, or if nobody else lives in the subtree.
+    /// Null if there is none, if one was asked before, or if this peer already knows all peers of the subtree.
     /// </summary>
     public static Contact? Outside(SubtreeTask task)
     {

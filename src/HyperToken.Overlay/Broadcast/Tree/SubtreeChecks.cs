@@ -11,10 +11,10 @@ namespace HyperToken.Overlay.Broadcast.Tree;
 /// </summary>
 internal sealed class SubtreeChecks
 {
-    /// <summary>The maximum number of checks under way. Further subtrees are not checked, and repair finds what they miss.</summary>
+    /// <summary>The maximum number of checks in flight. Further subtrees are not checked, and repair finds what they miss.</summary>
     private const int MaxOpen = 256;
 
-    /// <summary>How long a peer checks every subtree after a delegate has failed it.</summary>
+    /// <summary>How long a peer checks every subtree after a delegate has failed a check.</summary>
     private static readonly TimeSpan AlertFor = TimeSpan.FromMinutes(5);
 
     private readonly TreeSettings _settings;
@@ -39,7 +39,7 @@ internal sealed class SubtreeChecks
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
-    /// <summary>Plans to check a subtree that its delegate has just acknowledged.</summary>
+    /// <summary>May schedule a check of a subtree that its delegate has just acknowledged.</summary>
     public void Plan(SubtreeTask task, Turn turn)
     {
         if (_settings.PeersPerCheck == 0 || task is not { Delegate: { } served, IsAftercare: false, Message.Held.IsChunk: false } || _open?.Count == MaxOpen)
@@ -54,8 +54,8 @@ internal sealed class SubtreeChecks
         NextDeadline = Instant.Min(NextDeadline, check.Deadline);
     }
 
-    /// <summary>Takes the answer of a contact that has the message.</summary>
-    /// <returns>Whether the answer belongs to a check.</returns>
+    /// <summary>Processes the response of a contact that has the message.</summary>
+    /// <returns>Whether the response belongs to a check.</returns>
     public bool TryPass(Contact from, MessageId id, Instant now)
     {
         if (Take(from, id) is not { } check)
@@ -65,8 +65,8 @@ internal sealed class SubtreeChecks
         return true;
     }
 
-    /// <summary>Takes the answer of a contact that needs the message.</summary>
-    /// <returns>The subtree, which has to be served again, or null if the answer belongs to no check.</returns>
+    /// <summary>Processes the response of a contact that lacks the message.</summary>
+    /// <returns>The subtree, which has to be served again, or null if the response belongs to no check.</returns>
     public SubtreeTask? TryFail(Contact from, MessageId id, Instant now)
     {
         if (Take(from, id) is not { } check)
@@ -146,7 +146,7 @@ internal sealed class SubtreeChecks
 
         public Contact Delegate { get; } = served;
 
-        /// <summary>The time at which a contact is asked, and then that at which its answer is no longer expected.</summary>
+        /// <summary>The time at which to send the offer or, once it is sent, the deadline for the response.</summary>
         public Instant Deadline { get; set; } = deadline;
 
         /// <summary>The contact that was offered the message, or null before.</summary>

@@ -16,7 +16,7 @@ internal sealed class SubtreeFailover
     private const int Tries = 3;
     private const int TriesInComplete = 7;
 
-    /// <summary>How often the deadline of a delegate that is only late is put off, each time for twice as long.</summary>
+    /// <summary>How often the deadline of a slow but live delegate is extended, each time for twice as long.</summary>
     private const int MaxDelays = 4;
 
     /// <summary>Acknowledged broadcast: the interval at which a delegate is asked whether it is still alive.</summary>
@@ -37,7 +37,7 @@ internal sealed class SubtreeFailover
         _counters = counters;
     }
 
-    /// <summary>The number of payloads that this peer has forwarded lately.</summary>
+    /// <summary>The number of payloads that this peer has forwarded recently.</summary>
     public ForwardLoad Load { get; } = new();
 
     /// <summary>The number of unserved subtrees over all messages.</summary>
@@ -180,13 +180,16 @@ internal sealed class SubtreeFailover
     }
 
     /// <summary>
-    /// Whether a delegate goes on sending other frames while everybody is late, so that it is busy and not gone. Offers to others would
-    /// only add to its work and theirs.
+    /// Whether a delegate keeps sending other frames while all responses are late, which means that it is busy rather than dead. Offers to
+    /// other contacts would only add load.
     /// </summary>
     private bool IsOnlyLate(SubtreeTask task) =>
         _timeouts.AreLate && task.Delays < MaxDelays && _timeouts.FramesOf(task.Delegate!) != task.FramesBefore;
 
-    /// <summary>Records a round trip and passes it on to the routing table if that needs an update, unless the answer may have waited.</summary>
+    /// <summary>
+    /// Records a round trip. Also reports it to the routing table if the table's value is outdated, unless the acknowledgement may have
+    /// been delayed on purpose.
+    /// </summary>
     public void Measured(Contact contact, TimeSpan roundTrip, Turn turn, bool mayHaveWaited = false)
     {
         if (_timeouts.Measured(contact, roundTrip, turn.Neighbours.Table, turn.Now) && !mayHaveWaited)
@@ -202,7 +205,7 @@ internal sealed class SubtreeFailover
 
     private void Send(SubtreeTask task, Contact to, Turn turn)
     {
-        // Measure only the first payload over an open link. An answer to a second one may belong to the first (Karn's rule), and
+        // Measure only the first payload over an open link. A response to a second one may belong to the first (Karn's rule), and
         // opening a link takes extra time.
         task.IsFirstTry = task.Delegate?.Id != to.Id || task.SentAt == default;
         task.IsTimed = task.IsFirstTry && (_settings.DialRoundTrips == 0 || turn.Neighbours.HasLink(to.Id));
@@ -218,7 +221,7 @@ internal sealed class SubtreeFailover
         if (held.IsChunk)
             _timeouts.ExpectAtBest(to, turn.Neighbours.Table);
 
-        // A peer without a region may be too old to read a scope.
+        // A peer without a region may run a version that cannot parse a scope.
         var scope = to.Region.IsSet ? task.Scope : null;
         var header = task.Message.Header with { Height = task.Height, Age = held.AgeForHeader(turn.Now), Scope = scope };
         turn.Send(to, new BroadcastFrame(header, held.Envelope));
@@ -266,7 +269,7 @@ internal sealed class SubtreeFailover
         _ => table.BucketOf(task.Subtree.Point),
     };
 
-    /// <summary>Records an answer. Returns false if it does not belong to the current round.</summary>
+    /// <summary>Records a response. Returns false if it does not belong to the current round.</summary>
     private bool Answered(SubtreeTask task, Contact from, OfferRound.Answer answer, Turn turn)
     {
         if (task is not { Phase: SubtreePhase.Offered, Offers: { } offers })

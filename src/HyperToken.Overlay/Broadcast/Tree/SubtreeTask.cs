@@ -54,8 +54,8 @@ internal sealed class SubtreeTask
     public bool IsTimed { get; set; }
 
     /// <summary>
-    /// Whether the contacts that were asked have sent nothing at all since then. They are gone, or this peer is cut off. A busy network
-    /// would be late, but not silent.
+    /// Whether the contacts that were asked have sent nothing at all since. Either they are dead, or this peer is partitioned. In a busy
+    /// network they would be slow, but not silent.
     /// </summary>
     public bool IsSilent { get; set; }
 
@@ -64,7 +64,7 @@ internal sealed class SubtreeTask
     /// <summary>The number of frames that the delegate had sent when it was given the subtree.</summary>
     public uint FramesBefore { get; set; }
 
-    /// <summary>How often the deadline was put off, because the delegate is alive and only late.</summary>
+    /// <summary>How often the deadline was extended because the delegate is slow but alive.</summary>
     public int Delays { get; set; }
 
     public Instant Deadline { get; set; }

@@ -41,7 +41,7 @@ internal sealed class SubtreeTracker(
             return;
         }
 
-        // Measure late acknowledgements too, so that time-outs grow if all answers are slow.
+        // Measure late acknowledgements too, so that time-outs grow if all responses are slow.
         if (task is { IsFirstTry: true, IsTimed: true, Phase: SubtreePhase.Sent or SubtreePhase.Offered } && task.Delegate?.Id == from.Id)
             failover.Measured(from, turn.Now - task.SentAt, turn, mayHaveWaited: delaysAcks);
 
@@ -100,7 +100,7 @@ internal sealed class SubtreeTracker(
     {
         if (checks.TryFail(from, want.Id, turn.Now) is { } lost)
         {
-            // In a flood the message may have left the memory since.
+            // Under heavy load, the message may have been evicted meanwhile.
             if (memory.Find(want.Id) is not null)
                 delegator.ServeAgain(lost, from, turn);
 

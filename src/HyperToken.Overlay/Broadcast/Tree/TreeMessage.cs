@@ -27,7 +27,7 @@ internal sealed class TreeMessage
     /// <summary>Whether this peer published the message and some subtrees are still unserved.</summary>
     public bool IsOwnUnacknowledged { get; set; }
 
-    /// <summary>Whether this peer published the message, and the next one may have to wait for its acknowledgements.</summary>
+    /// <summary>Whether this peer published the message, and the message occupies the publish window.</summary>
     public bool IsOwnUnderWay { get; set; }
 
     /// <summary>Whether this peer published the message, and a subtree that is not silent has yet to acknowledge it.</summary>
@@ -52,7 +52,7 @@ internal sealed class TreeMessage
     /// <summary>Acknowledged broadcast: the count of reached peers. Null for other broadcasts.</summary>
     public ReachTally? Reach { get; set; }
 
-    /// <summary>Returns the state of forwarding a message, which begins with this header if there is none.</summary>
+    /// <summary>Returns a message's forwarding state. If there is none, it is created with this header.</summary>
     public static TreeMessage Of(HeldMessage held, in HopHeader header)
     {
         if (held.Work is not TreeMessage message)

@@ -49,6 +49,6 @@ public sealed record TreeSettings
     /// <summary>The time from the acknowledgement to the check. Until then the delegate may still be at work.</summary>
     internal TimeSpan CheckAfter { get; init; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Has no effect any more. Simulations showed no need for it.</summary>
+    /// <summary>Has no effect. It remains for compatibility.</summary>
     public double OfferFirstSilence { get; init; } = 0.3;
 }

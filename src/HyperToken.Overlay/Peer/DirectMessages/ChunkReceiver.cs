@@ -6,12 +6,12 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Peer;
 
 /// <summary>
-/// Puts large messages for this peer together. It acknowledges each chunk that it keeps, but the last one only when all others
-/// are there. So a sender never takes a message for delivered that this peer has given up, or forgotten in a restart.
+/// Reassembles large messages for this peer. It acknowledges each chunk that it stores, but the last chunk only when the message is
+/// complete. So a sender never counts a message as delivered that this peer has dropped, or lost in a restart.
 /// </summary>
 internal sealed class ChunkReceiver
 {
-    /// <summary>The maximum number of messages to put together at the same time. One origin may use half of the room.</summary>
+    /// <summary>The maximum number of messages in reassembly. One origin may use half of the capacity.</summary>
     private const int MaxMessages = 256;
 
     private readonly BroadcastSettings _settings;
@@ -26,17 +26,17 @@ internal sealed class ChunkReceiver
         _seen = seen;
         _counters = counters;
 
-        // A sender whose chunks do not arrive gives up before that.
+        // A sender whose chunks do not arrive gives up before this time-out.
         _patience = (LargeMessage.MaxFailures + 1) * settings.RouteTimeout;
     }
 
     /// <summary>The time at which <see cref="Advance"/> has to be called next.</summary>
     public Instant NextDeadline => Instant.EarliestOf(_arrivals.Values, GiveUpAt);
 
-    /// <summary>The maximum length of the messages of one origin that are put together at the same time.</summary>
+    /// <summary>The maximum total length of one origin's messages in reassembly.</summary>
     public static long MaxBytesOfOne(BroadcastSettings settings) => settings.Repair.MaxBytes / 2;
 
-    /// <summary>Processes a chunk. One that this peer cannot keep gets no answer, and its sender tries again later.</summary>
+    /// <summary>Processes a chunk. A chunk that this peer cannot store is not acknowledged, so its sender retries later.</summary>
     public void OnChunk(Contact from, RouteFrame frame, EnvelopeBody chunk, int hops, Turn turn)
     {
         var place = chunk.Chunk!;
@@ -66,7 +66,7 @@ internal sealed class ChunkReceiver
         Acknowledge(arrival.Last!.Value, turn.Output);
     }
 
-    /// <summary>Gives up messages whose senders have stopped.</summary>
+    /// <summary>Drops incomplete messages whose senders have stopped.</summary>
     public void Advance(Instant now)
     {
         foreach (var (id, _) in _arrivals.Where(entry => GiveUpAt(entry.Value) <= now).ToArray())
@@ -76,7 +76,7 @@ internal sealed class ChunkReceiver
         }
     }
 
-    /// <summary>Returns the message that a chunk belongs to, or null if the chunk contradicts earlier ones or there is no room.</summary>
+    /// <summary>Returns the message that a chunk belongs to, or null if the chunk contradicts earlier ones or the buffer is full.</summary>
     private Arrival? Find(MessageId id, EnvelopeBody chunk, Instant now)
     {
         var isKnown = _arrivals.TryGetValue(id, out var arrival);
@@ -108,7 +108,7 @@ internal sealed class ChunkReceiver
         return Fits(length, all, MaxMessages, _settings.Repair.MaxBytes) && Fits(length, own, MaxMessages / 2, MaxBytesOfOne(_settings));
     }
 
-    /// <summary>Whether there is room for one more message. A single one is accepted whatever its length.</summary>
+    /// <summary>Whether one more message is within the limits. The first message is accepted whatever its length.</summary>
     private static bool Fits(int length, List<PartialMessage> others, int maxMessages, long maxBytes) =>
         others.Count == 0 || (others.Count < maxMessages && length + others.Sum(message => (long)message.Length) <= maxBytes);
 

@@ -6,17 +6,17 @@ using HyperToken.Overlay.Strategy;
 namespace HyperToken.Overlay.Peer;
 
 /// <summary>
-/// Sends this peer's messages for one peer, and cuts large ones into chunks. Each chunk is a routed message of its own, so the
-/// peers in between notice nothing. A peer of version 0.1 would mistake a chunk for a whole message. So a target gets chunks only if
-/// its contact record or its locate record says that it accepts them.
+/// Sends this peer's direct messages, and splits large ones into chunks. Each chunk is a routed message of its own, so intermediate peers
+/// need not support chunks. A peer of version 0.1 would mistake a chunk for a whole message. So a target gets chunks only if its contact
+/// record or its locate record says that it accepts them.
 /// </summary>
 internal sealed class ChunkSender : IPeerFeature
 {
-    /// <summary>The maximum number of large messages under way or waiting. Further ones are refused.</summary>
+    /// <summary>The maximum number of large messages in flight or waiting. Further ones are refused.</summary>
     private const int MaxMessages = 128;
 
     /// <summary>
-    /// The maximum number of chunks under way, over all messages. All of them may have to wait for the same link, and together they
+    /// The maximum number of chunks in flight, over all messages. All of them may have to wait for the same link, and together they
     /// are half of what a link holds by default.
     /// </summary>
     private const int MaxChunks = 64;
@@ -96,7 +96,7 @@ internal sealed class ChunkSender : IPeerFeature
         if (!_attempts.Remove(chunk, out var attempt))
             return;
 
-        // The other chunks of a message that was given up may still be under way.
+        // The other chunks of a message that was given up may still be in flight.
         var message = attempt.Message;
         if (message.Ended(attempt, chunkOutcome, turn.Now) is { } outcome && _messages.Remove(message))
         {
@@ -126,7 +126,7 @@ internal sealed class ChunkSender : IPeerFeature
         }
     }
 
-    /// <summary>Begins with a message, unless its target has to put together so much of this peer that it would refuse more.</summary>
+    /// <summary>Starts to send a message, unless it would exceed the target's reassembly limit for this peer.</summary>
     private bool TryBegin(EnvelopeBody body)
     {
         var others = _messages.Where(message => message.Target == body.Target).Sum(message => (long)message.Length);
@@ -137,12 +137,15 @@ internal sealed class ChunkSender : IPeerFeature
         return true;
     }
 
-    /// <summary>Sends as many chunks as may be under way. The message with the fewest comes first, so a silent target holds up nobody else.</summary>
+    /// <summary>
+    /// Sends chunks until the windows are full. The message with the fewest chunks in flight goes first, so an unresponsive target does not
+    /// block the other messages.
+    /// </summary>
     private void SendNext(Turn turn)
     {
         while (_attempts.Count < MaxChunks && _messages.Where(message => message.IsReady(turn.Now)).MinBy(message => message.UnderWay) is { } next)
         {
-            // Each attempt has an id of its own. Peers in between may still have the last one under way, and would refuse its id.
+            // Each attempt has its own id: intermediate peers may still have the previous attempt in flight, and would refuse its id.
             var (chunk, attempt) = next.Next(turn.Now);
             chunk = chunk with { Sequence = _nextChunk++ };
             _attempts.Add(chunk.Id, attempt);

@@ -43,7 +43,7 @@ internal sealed class DirectReceiver(PeerSettings settings, SeenCache seen, Sign
         return true;
     }
 
-    /// <summary>Opens a message, and checks that it is the one in its header and that its origin has written it.</summary>
+    /// <summary>Decodes a message, and verifies that it matches its header and its signature.</summary>
     public SignatureVerdict Check(Contact from, RouteFrame frame, out EnvelopeBody body)
     {
         if (!frame.Envelope.TryOpen(out body!) || body.Id != frame.Id || body.Target != frame.Target)
@@ -52,7 +52,7 @@ internal sealed class DirectReceiver(PeerSettings settings, SeenCache seen, Sign
         return signatures?.Check(from, frame.Envelope, body) ?? SignatureVerdict.Accepted;
     }
 
-    /// <summary>Refuses a faulty message. Returns false if that is the sender's fault, who then needs no answer.</summary>
+    /// <summary>Refuses an invalid message. Returns false, without responding, if the sender is at fault.</summary>
     public bool Refuse(Contact from, RouteFrame frame, SignatureVerdict verdict, IPeerOutput output)
     {
         counters.Refused++;

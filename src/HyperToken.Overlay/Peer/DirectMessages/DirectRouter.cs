@@ -40,7 +40,7 @@ public sealed class DirectRouter : IPeerFeature
     public Instant NextDeadline => Instant.EarliestOf(
         _routes?.NextDeadline ?? Instant.Never, HandOvers?.NextDeadline ?? Instant.Never, _receiver?.NextDeadline ?? Instant.Never);
 
-    /// <summary>The number of messages under way through this peer.</summary>
+    /// <summary>The number of messages in flight through this peer.</summary>
     public int Count => _routes?.Count ?? 0;
 
     /// <summary>Delivers messages to leaves. Null if the network has no locate records.</summary>
@@ -52,7 +52,7 @@ public sealed class DirectRouter : IPeerFeature
     /// <summary>Signs this peer's messages, or null if the peers know each other without signatures.</summary>
     internal MessageSigner? Signer { get; init; }
 
-    /// <summary>Checks who wrote the messages of others, or null if nobody signs.</summary>
+    /// <summary>Verifies the signatures of other peers' messages. Null if messages are not signed.</summary>
     internal SignatureChecks? Signatures { get; init; }
 
     /// <inheritdoc cref="PendingRoutes.DeadlineCount"/>
@@ -161,7 +161,7 @@ public sealed class DirectRouter : IPeerFeature
         else
             TryNext(route, turn);
 
-        // Messages wait for a common signature only while others are under way.
+        // Messages wait to be signed as a batch only while other messages are in flight.
         if (OwnCount <= Signer?.Waiting)
             Signer.SignAll(turn.Now, turn.Output);
     }
@@ -200,7 +200,9 @@ public sealed class DirectRouter : IPeerFeature
 
     private Route? Find(MessageId id) => _routes?.Find(id);
 
-    /// <summary>A message that is sent alone is signed at once. Whoever waits for its arrival before he sends the next must not wait for both.</summary>
+    /// <summary>
+    /// Signs at once if no other message is in flight. A sender that awaits each delivery would otherwise also wait for a batch to fill.
+    /// </summary>
     private Envelope Seal(EnvelopeBody body, Turn turn) =>
         Signer?.Seal(body, mayWait: OwnCount > 0, turn.Now, turn.Output) ?? Envelope.Seal(body);
 
@@ -226,7 +228,7 @@ public sealed class DirectRouter : IPeerFeature
 
     /// <summary>
     /// Schedules a second attempt for a message of this peer. The locate record of a leaf that has just joined is stored with a
-    /// short delay, and an answer to the leaf's first message must not fail because of it.
+    /// short delay, and a response to the leaf's first message must not fail because of it.
     /// </summary>
     private bool TryPostpone(Route route, Instant now)
     {
@@ -289,7 +291,7 @@ public sealed class DirectRouter : IPeerFeature
             Complete(body, outcome, turn);
     }
 
-    /// <summary>Reports the outcome of a message of this peer. The application hears nothing of single chunks.</summary>
+    /// <summary>Reports the outcome of a message of this peer. The application is not notified of single chunks.</summary>
     private void Complete(EnvelopeBody body, SendOutcome outcome, Turn turn)
     {
         if (body.Chunk is null)

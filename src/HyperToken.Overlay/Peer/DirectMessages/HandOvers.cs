@@ -39,7 +39,7 @@ internal sealed class HandOvers
         route.From is { } from && !IsLeaf(from, neighbours) && route.Frame.Target.CompareDistance(from.Id, _self) < 0;
 
     /// <summary>Continues with a message that cannot get closer to its target by id.</summary>
-    /// <returns>False if there is no way left.</returns>
+    /// <returns>False if there is no supernode left to try.</returns>
     public bool TryNext(Route route, Turn turn)
     {
         Forget(route);
@@ -147,7 +147,7 @@ internal sealed class HandOver
     private IReadOnlyList<Contact> _supernodes = [];
     private int _rounds;
 
-    /// <summary>The message's node in the list of those that wait for an answer, or null.</summary>
+    /// <summary>The message's node in the list of those that wait for a response, or null.</summary>
     public LinkedListNode<Route>? Waiting { get; set; }
 
     /// <summary>The time at which the next supernode is tried.</summary>

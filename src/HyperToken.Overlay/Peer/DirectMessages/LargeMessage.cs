@@ -5,14 +5,14 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Overlay.Peer;
 
 /// <summary>
-/// A message that this peer sends to another one in chunks. It decides how many chunks may be under way, and when to give up.
+/// A message that this peer sends to another one in chunks. It decides how many chunks may be in flight, and when to give up.
 /// </summary>
 internal sealed class LargeMessage
 {
     /// <summary>The number of times in a row that chunks may fail without any of them arriving.</summary>
     public const int MaxFailures = 5;
 
-    /// <summary>The time before the next attempt if there is no route or too much under way. A chunk that timed out has waited enough.</summary>
+    /// <summary>The delay before a retry if there is no route or the router is busy. A chunk that timed out is retried at once.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     private readonly EnvelopeBody[] _chunks;
@@ -39,10 +39,10 @@ internal sealed class LargeMessage
     /// <summary>The length of the whole payload.</summary>
     public int Length { get; }
 
-    /// <summary>The number of chunks under way.</summary>
+    /// <summary>The number of chunks in flight.</summary>
     public int UnderWay { get; private set; }
 
-    /// <summary>The time from which on chunks may be sent.</summary>
+    /// <summary>The earliest time at which chunks may be sent.</summary>
     public Instant ResumesAt { get; private set; }
 
     /// <summary>Whether the next chunk may be sent.</summary>
@@ -57,7 +57,7 @@ internal sealed class LargeMessage
     }
 
     /// <summary>Processes the outcome of an attempt.</summary>
-    /// <returns>The outcome of the whole message, or null if it is still under way.</returns>
+    /// <returns>The outcome of the whole message, or null if it is still in flight.</returns>
     public SendOutcome? Ended(Attempt attempt, SendOutcome outcome, Instant now)
     {
         if (outcome is SendOutcome.Delivered or SendOutcome.TimedOut)
@@ -75,7 +75,7 @@ internal sealed class LargeMessage
         if (outcome != SendOutcome.TimedOut)
             ResumesAt = now + Pause;
 
-        // Chunks that were under way together count as one failure.
+        // Chunks that were in flight together count as one failure.
         if (attempt.Round != _round)
             return null;
 
@@ -90,7 +90,7 @@ internal sealed class LargeMessage
     /// <summary>An attempt to deliver a chunk.</summary>
     /// <param name="Message">The message that the chunk belongs to.</param>
     /// <param name="Index">The position of the chunk.</param>
-    /// <param name="Round">The number of failures before the attempt. Attempts in the same round were under way together.</param>
+    /// <param name="Round">The number of failures before the attempt. Attempts in the same round were in flight together.</param>
     /// <param name="SentAt">The time at which the chunk was sent.</param>
     internal sealed record Attempt(LargeMessage Message, int Index, int Round, Instant SentAt);
 }

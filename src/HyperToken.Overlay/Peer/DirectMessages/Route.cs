@@ -3,7 +3,7 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Peer;
 
-/// <summary>A message under way: its frame, the contact it came from (null for this peer) and the contacts tried so far.</summary>
+/// <summary>A message in flight: its frame, the contact it came from (null for this peer) and the contacts tried so far.</summary>
 internal sealed class Route(RouteFrame frame, Contact? from, Instant deadline)
 {
     public RouteFrame Frame { get; } = frame;

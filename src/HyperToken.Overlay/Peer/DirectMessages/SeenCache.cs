@@ -1,7 +1,7 @@
 namespace HyperToken.Overlay.Broadcast;
 
 /// <summary>
-/// Remembers the ids of recent messages for one peer, so that each is delivered once. It keeps two generations: an id stays for at
+/// Remembers the ids of recent messages to a single peer, so that each is delivered once. It keeps two generations: an id stays for at
 /// least one window and at most two. A full generation is closed early, so memory is bounded under any load.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -5,13 +5,15 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Overlay.Peer;
 
 /// <summary>
-/// Runs one <see cref="NodeLookup"/> for a peer: sends its queries as frames, hands it the answers, and tells the routing table
-/// which contacts answered or failed. It reports the result exactly once.
+/// Runs one <see cref="NodeLookup"/> for a peer: sends its queries as frames, passes it the responses, and reports to the routing table
+/// which contacts responded or failed. It reports the result exactly once.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LookupComponent
 {
-    /// <summary>Marks the request number of a repeated query. Its answer does not tell the round trip, because the query may have been late.</summary>
+    /// <summary>
+    /// Marks the request number of a retried query. Its response is no round-trip sample, because the query may have been late.
+    /// </summary>
     private const ulong IsRepeated = 1UL << 32;
 
     private const int PingsToSilentNeighbour = 2;
@@ -118,10 +120,11 @@ public sealed class LookupComponent
     {
         _region?.Failed(contact.Id);
 
-        // A lookup in a hurry has not waited long enough to count a failure. The routing table pings the contact.
+        // A latency-sensitive lookup has not waited long enough to count a failure. The routing table pings the contact.
         output.Signal(_request.Pace is null ? new ContactFailed(contact, Refused: false) : new ContactSuspected(contact));
 
-        // Neighbours learn of each other from the lookup of the own id. If one lost frame kept two apart, trees would skip one of them.
+        // Neighbours discover each other when a peer looks up its own id. Without these pings, one lost frame could leave two neighbours
+        // unknown to each other, and broadcast trees would skip one of them.
         for (var ping = 0; ping < PingsToSilentNeighbour && _request.Target == _self; ping++)
             output.Send(contact, PingFrame.Untracked);
     }

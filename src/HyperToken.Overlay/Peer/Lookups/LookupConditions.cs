@@ -3,18 +3,18 @@ using HyperToken.Overlay.Kademlia;
 namespace HyperToken.Overlay.Peer;
 
 /// <summary>
-/// What a peer has lately seen of failed contacts, and the k and α that follow from it. Both grow so that a lookup can expect as many
-/// answers as in a network without failures.
+/// Tracks the recent failure rate of queries, and derives k and α from it. Both grow so that a lookup can expect as many responses as in a
+/// network without failures.
 /// </summary>
 /// <remarks>
-/// Buckets and results keep their size: the tree plan concludes from a bucket with room that it knows everybody there.
+/// Buckets and results keep their size: the tree plan infers from a bucket that is not full that it knows all peers in that range.
 /// </remarks>
 internal sealed class LookupConditions(KademliaSettings settings)
 {
-    /// <summary>The most by which k and α are multiplied. An answer names no more than twice k contacts.</summary>
+    /// <summary>The maximum factor for k and α. A response contains at most 2k contacts.</summary>
     private const double MaxFactor = 2;
 
-    /// <summary>The past weighs as much as this many queried contacts, which is about one lookup.</summary>
+    /// <summary>The weight of the history in the moving average, in queried contacts. This is about one lookup.</summary>
     private const double WeightOfPast = 20;
 
     /// <summary>The number of lookups for which a sign of loss counts. Filling a routing table takes about half as many.</summary>
@@ -23,7 +23,7 @@ internal sealed class LookupConditions(KademliaSettings settings)
     private double _failedShare;
     private int _lossyLookups;
 
-    /// <summary>Whether a silent contact has lately turned out to be alive, so that repeating a query is worth it.</summary>
+    /// <summary>Whether a silent contact has recently turned out to be alive, so that repeating a query is worth it.</summary>
     public bool IsLossy => _lossyLookups > 0;
 
     /// <summary>The number of queries to keep in flight.</summary>

@@ -25,7 +25,7 @@ internal sealed class LookupStarter
         Conditions = new LookupConditions(_settings);
     }
 
-    /// <summary>The failures to which lookups adapt if somebody waits for them.</summary>
+    /// <summary>The recent failures, to which latency-sensitive lookups adapt.</summary>
     public LookupConditions Conditions { get; }
 
     /// <summary>The peer's counters.</summary>
@@ -43,12 +43,12 @@ internal sealed class LookupStarter
     /// <param name="region">See <see cref="LookupRequested.Region"/>.</param>
     public uint Start(LookupPurpose purpose, in PeerId target, int width, PeerNeighbours neighbours, IPeerOutput output, LookupRegion? region = null)
     {
-        // Hostile peers around the target can fill one bucket. A region needs contacts from another one.
+        // Hostile peers around the target can fill one bucket, so a range lookup also needs contacts from another bucket.
         var count = region is not null ? _settings.AnswerSize : _settings.SeedsFor(width);
         IReadOnlyList<Contact> seeds = neighbours.Role is { IsLeaf: true } leaf ? leaf.Supernodes : neighbours.Table.Closest(target, count);
 
-        // Nobody waits for maintenance, and it should cost as little as possible. The search of a region limits the contacts that it asks,
-        // so it asks no others while some are silent.
+        // Maintenance is not latency-sensitive, and should cost as little as possible. A range lookup may query only a limited number of
+        // contacts, so it does not replace unresponsive ones.
         var pace = purpose == LookupPurpose.Maintenance
             ? null
             : LookupPace.Of(neighbours.Table, _settings, width) with
@@ -84,14 +84,15 @@ internal sealed class LookupStarter
         var number = ++_lastNumber;
         Counters.Lookups++;
 
-        // Nobody waits for a bucket refresh. With one query at a time it finds as much and needs a third of the queries. Somebody waits for
-        // a claim, and all of the closest contacts have to answer anyway.
+        // A bucket refresh is not latency-sensitive. With one query at a time, it finds as many contacts with a third of the queries. A
+        // range lookup for a claim is latency-sensitive, and all of the closest contacts have to respond anyway.
         var alpha = region is not null ? Math.Max(_settings.Alpha, _settings.K)
             : pace is not null ? Conditions.Alpha
             : width < _settings.K ? 1
             : _settings.Alpha;
 
-        // A lookup in a hurry queries k contacts at once. If each named the whole mesh, the answers would time out on a slow connection.
+        // A latency-sensitive lookup queries k contacts at once. If each listed the whole mesh, the responses would time out on a slow
+        // connection.
         var wanted = Math.Max(pace is null ? _wantedOfMesh : 0, _settings.WantedFor(width));
         output.Signal(new LookupRequested(number, purpose, target, width, alpha, wanted, seeds) { Region = region, Pace = pace });
         return number;

@@ -4,12 +4,13 @@ using HyperToken.Overlay.Kademlia;
 namespace HyperToken.Overlay.Peer;
 
 /// <summary>
-/// Makes a lookup as wide as the region around its target. A <see cref="NodeLookup"/> ends when a fixed number of closest contacts has
-/// answered. If more are known in the region, a wider lookup takes over. It gets the answers that are known, so nobody is asked twice.
+/// Widens a lookup until it covers a range of ids around its target. A <see cref="NodeLookup"/> ends when a fixed number of closest
+/// contacts has responded. If the range has more contacts, a wider lookup takes over. It reuses the responses, so no contact is queried
+/// twice.
 /// </summary>
 internal sealed class RegionAnswers
 {
-    /// <summary>The number of contacts after which a lookup becomes no wider, however many are in the region.</summary>
+    /// <summary>The number of queried contacts after which a lookup is not widened, however many contacts the range has.</summary>
     public const int MaxContacts = 100;
 
     private readonly PeerId _self;
@@ -18,10 +19,10 @@ internal sealed class RegionAnswers
 
     private readonly HashSet<PeerId> _asked = [];
 
-    /// <summary>The contacts in the region that have not failed.</summary>
+    /// <summary>The contacts in the range that have not failed.</summary>
     private readonly HashSet<PeerId> _live = [];
 
-    /// <summary>The contacts in each answer, or null for contacts that have failed.</summary>
+    /// <summary>The contacts in each response, or null for contacts that have failed.</summary>
     private readonly Dictionary<PeerId, IReadOnlyList<Contact>?> _answers = [];
 
     public RegionAnswers(in PeerId self, LookupRequested request, LookupRegion region)
@@ -48,13 +49,13 @@ internal sealed class RegionAnswers
         _live.Remove(contact);
     }
 
-    /// <summary>Tells a wider lookup what is known of a contact. Returns false if the contact has to be asked.</summary>
+    /// <summary>Replays a contact's response or failure to a wider lookup. Returns false if the contact has to be queried.</summary>
     public bool Repeat(in PeerId contact, NodeLookup lookup, Instant now)
     {
         if (_asked.Add(contact))
             return false;
 
-        // Without an answer, the question is still under way.
+        // Without a response, the query is still in flight.
         if (_answers.TryGetValue(contact, out var contacts))
         {
             if (contacts is null)
@@ -66,7 +67,7 @@ internal sealed class RegionAnswers
         return true;
     }
 
-    /// <summary>Raises the width if more contacts are in the region. Returns false if it is wide enough.</summary>
+    /// <summary>Raises the width if the range has more contacts. Returns false if the lookup is wide enough.</summary>
     public bool TryWiden()
     {
         var wanted = Math.Min(_live.Count, Width + MaxContacts - _asked.Count);

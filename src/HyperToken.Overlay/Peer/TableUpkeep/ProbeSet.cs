@@ -90,7 +90,7 @@ internal sealed class ProbeSet
         NoteDeadline();
     }
 
-    /// <summary>Hosts read the deadline after every frame, and far fewer frames change it.</summary>
+    /// <summary>Caches the deadline: hosts read it after every frame, and few frames change it.</summary>
     private void NoteDeadline() => NextDeadline = _byDeadline?.TryPeek(out var oldest) == true ? oldest.Deadline : Instant.Never;
 
     private readonly record struct Probe(Contact Contact, ulong Request, Instant SentAt);

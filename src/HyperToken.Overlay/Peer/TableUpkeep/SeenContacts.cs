@@ -22,14 +22,16 @@ internal sealed class SeenContacts
     private ContactSample _waiting = new(MaxTogether);
     private ContactSet? _reported;
 
-    /// <param name="interval">How long known contacts wait. A stranger is reported again after a second at the latest.</param>
+    /// <param name="interval">
+    /// How long reports of known contacts are batched. An unknown contact is reported again after at most a second.
+    /// </param>
     public SeenContacts(TimeSpan interval)
     {
         _interval = interval;
         _strangerInterval = TimeSpan.FromTicks(Math.Min(interval.Ticks, TimeSpan.TicksPerSecond));
     }
 
-    /// <summary>Is told of frames from suspects.</summary>
+    /// <summary>Notified of each frame from a suspect, which indicates packet loss.</summary>
     public LookupConditions? Conditions { get; init; }
 
     public Instant NextDeadline { get; private set; } = Instant.Never;
@@ -44,8 +46,6 @@ internal sealed class SeenContacts
             Note(from, turn);
     }
 
-    /// <param name="contact">The sender of the frame.</param>
-    /// <param name="turn">The current turn.</param>
     public void Note(Contact contact, Turn turn)
     {
         if (contact.Mode == ContactMode.Leaf)

@@ -4,18 +4,20 @@ using HyperToken.Overlay.Peer;
 namespace HyperToken.Overlay.Supernode;
 
 /// <summary>
-/// Measures how much a peer can send. Little traffic says nothing about that, so only saturated links count: those that have not sent all
-/// of what waited for them at the last sample. A few of them have slow receivers. If they carry most of the traffic, the peer's own line
-/// is the limit.
+/// Measures a peer's upload bandwidth. Light traffic reveals nothing, so only saturated links count: links that have not sent all bytes
+/// that were queued at the previous sample. A few saturated links indicate slow receivers. If saturated links carry most of the traffic,
+/// the peer's own uplink is the bottleneck.
 /// </summary>
 internal sealed class BandwidthMeter
 {
     private const int MinSaturatedLinks = 3;
 
-    /// <summary>The weight of a rate above the capacity. One alone proves little, because empty sockets accept more at first.</summary>
+    /// <summary>
+    /// The weight of a sample above the capacity. A single sample proves little, because empty socket buffers absorb a burst.
+    /// </summary>
     private const double RecoveryWeight = 0.125;
 
-    /// <summary>The cause may have passed by then, and a leaf sends too little to find out.</summary>
+    /// <summary>A measurement expires, because the congestion may have ended, and a leaf sends too little to measure again.</summary>
     private static readonly TimeSpan ValidFor = TimeSpan.FromHours(1);
 
     private Dictionary<PeerId, SendQueue> _previous = [];
@@ -26,7 +28,7 @@ internal sealed class BandwidthMeter
     private double _capacity;
     private Instant _validUntil;
 
-    /// <summary>Returns the bytes per second that the line carries, or null if it was not saturated lately.</summary>
+    /// <summary>Returns the uplink's capacity in bytes per second, or null if the uplink was not saturated recently.</summary>
     public double? CapacityAt(Instant now) => now < _validUntil ? _capacity : null;
 
     public void Add(SendQueuesSampled sample)
@@ -48,7 +50,7 @@ internal sealed class BandwidthMeter
         var (all, ofSaturated, saturatedLinks) = (0L, 0L, 0);
         foreach (var queue in sample.Queues)
         {
-            // A count that has fallen is that of a new link.
+            // A counter that has decreased belongs to a new link.
             if (!_previous.TryGetValue(queue.To, out var before) || queue.SentBytes < before.SentBytes)
                 continue;
 
@@ -61,7 +63,7 @@ internal sealed class BandwidthMeter
         return (new Period(sample.At - _previousAt, all, ofSaturated), saturatedLinks);
     }
 
-    /// <summary>The bytes that all links have sent within a time, and the part of the saturated ones.</summary>
+    /// <summary>The bytes that all links have sent in a period, and how many of them the saturated links sent.</summary>
     private readonly record struct Period(TimeSpan Length, long Bytes, long SaturatedBytes)
     {
         public double Rate => Bytes / Length.TotalSeconds;

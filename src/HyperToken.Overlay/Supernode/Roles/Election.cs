@@ -5,8 +5,7 @@ namespace HyperToken.Overlay.Supernode;
 
 /// <summary>
 /// Elects a supernode among peers that know none. The best of them becomes one, even if it does not meet the minimum
-/// requirements. Each peer tells its contacts about the best one it has heard of. So even peers that only share a bootstrap
-/// peer agree.
+/// requirements. Each peer reports the best rival that it knows to its contacts. So even peers that only share a bootstrap peer agree.
 /// </summary>
 internal sealed class Election
 {
@@ -48,7 +47,7 @@ internal sealed class Election
 
     /// <summary>Returns the best peer, which may be this one.</summary>
     /// <param name="self">This peer.</param>
-    /// <param name="since">Peers that were not heard from since this time are ignored.</param>
+    /// <param name="since">Rivals that were last reported before this time are ignored.</param>
     public Rival Best(Rival self, Instant since) =>
         _rivals.Values.Where(known => known.At >= since).Select(known => known.Rival).Append(self).MinBy(Rank)!;
 
@@ -74,10 +73,10 @@ internal sealed class Candidacy
     /// <summary>Whether all supernodes have answered.</summary>
     public bool IsAnswered => _asked.Count == 0;
 
-    /// <summary>Whether the candidate is confirmed by the answers so far.</summary>
+    /// <summary>Whether the candidate is confirmed by the responses so far.</summary>
     public bool IsConfirmed => _for > _against;
 
-    /// <summary>Records an answer. Repeated and unsolicited answers are ignored.</summary>
+    /// <summary>Records a response. Repeated and unsolicited responses are ignored.</summary>
     public void Answered(in PeerId from, bool isConfirmed)
     {
         if (!_asked.Remove(from))

@@ -4,7 +4,7 @@ using HyperToken.Overlay.Wire;
 
 namespace HyperToken.Overlay.Supernode;
 
-/// <summary>How this peer is known to others, and how far it is on its way from one role to the other.</summary>
+/// <summary>This peer's contact record, its score, and its phase in the transition between roles.</summary>
 internal sealed class OwnRole(Contact self)
 {
     /// <summary>The peer's own contact record.</summary>
@@ -21,13 +21,13 @@ internal sealed class OwnRole(Contact self)
     /// <summary>Whether the peer meets the minimum requirements for a supernode.</summary>
     public bool IsEligible { get; set; }
 
-    /// <summary>Whether the peer's line was saturated below the minimum bandwidth of a supernode.</summary>
+    /// <summary>Whether the peer's uplink was saturated below the minimum bandwidth of a supernode.</summary>
     public bool HasSlowLine { get; set; }
 
     /// <summary>Whether the role or the attachments have changed since they were last published.</summary>
     public bool HasNews { get; set; }
 
-    /// <summary>This peer as it stands for election.</summary>
+    /// <summary>This peer as a candidate in an election.</summary>
     public Rival Rival => new(Self, Score);
 
     /// <summary>Restores the role of a supernode whose crash nobody has noticed.</summary>

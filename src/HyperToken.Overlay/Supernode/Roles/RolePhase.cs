@@ -33,14 +33,14 @@ internal static class RolePhases
     /// <summary>Whether a peer can go from one phase to another.</summary>
     public static bool CanChangeTo(this RolePhase phase, RolePhase next) => (phase, next) switch
     {
-        // The usual way, and back.
+        // The usual promotion and demotion.
         (RolePhase.Leaf, RolePhase.Applying) or (RolePhase.Applying, RolePhase.Entering) or (RolePhase.Entering, RolePhase.Supernode) => true,
         (RolePhase.Supernode, RolePhase.SteppingDown) or (RolePhase.SteppingDown, RolePhase.Leaf) => true,
 
-        // The votes were against it.
+        // The supernodes rejected the candidate.
         (RolePhase.Applying, RolePhase.Leaf) => true,
 
-        // Nobody knows a supernode, and this peer is elected. Or the strategy has no roles any more, so that everybody serves.
+        // The peer wins an election, or changes to a strategy without roles, in which every peer is a server.
         (RolePhase.Leaf, RolePhase.Entering) or (RolePhase.SteppingDown, RolePhase.Supernode) => true,
 
         // The peer starts as a supernode.

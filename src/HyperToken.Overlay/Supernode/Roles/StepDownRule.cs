@@ -15,7 +15,7 @@ internal sealed class StepDownRule
 
     /// <summary>
     /// The largest share of supernodes that step down in one evaluation. When a network of servers introduces roles, nearly all
-    /// are too many, but enough must remain to serve the others.
+    /// are surplus, but enough must remain to serve the leaves.
     /// </summary>
     private const double FastestShrinking = 0.5;
 
@@ -32,8 +32,8 @@ internal sealed class StepDownRule
     public void Begin() => _since = _slowSince = null;
 
     /// <summary>
-    /// Whether a supernode on a slow line should make room, even without a surplus. Most others must be clearly better: where all lines
-    /// are saturated, fewer supernodes would make it worse.
+    /// Whether a supernode with a slow uplink should step down, even without a surplus. Most other supernodes must be clearly better: if
+    /// all uplinks are saturated, fewer supernodes would increase the overload.
     /// </summary>
     /// <param name="own">This peer.</param>
     /// <param name="others">The scores of other supernodes, 0 where unknown.</param>

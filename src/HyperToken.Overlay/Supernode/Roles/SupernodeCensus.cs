@@ -18,7 +18,7 @@ internal readonly record struct SupernodeCensus(double Supernodes, double Leaves
 
     /// <param name="table">The peer's routing table, which contains only supernodes.</param>
     /// <param name="primaryLeaves">The number of its primary leaves.</param>
-    /// <param name="heard">The supernodes that it has heard from lately.</param>
+    /// <param name="heard">The supernodes with a recent load report.</param>
     public static SupernodeCensus Of(NeighbourSnapshot table, int primaryLeaves, IEnumerable<SupernodeDirectory.Known> heard)
     {
         double supernodes = NetworkSize.Estimate(table);
