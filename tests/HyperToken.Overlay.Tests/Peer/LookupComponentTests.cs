@@ -89,6 +89,23 @@ public sealed class LookupComponentTests
         Assert.Equal(1, Assert.Single(_output.Take<LookupCompleted>()).Result.Failures);
     }
 
+    [Theory]
+    [InlineData(true, 2)]
+    [InlineData(false, 0)]
+    public void A_silent_neighbour_should_be_pinged_only_when_a_peer_looks_up_its_own_id(bool isOwnId, int pings)
+    {
+        var request = new LookupRequested(Number, LookupPurpose.Maintenance, isOwnId ? Self : Target, 4, 2, 20, [At(10), At(11)]);
+        var lookup = new LookupComponent(Self, request, Settings);
+        lookup.Start(Instant.Zero, _output);
+        lookup.Handle(Answer(11), Millis(1), _output);
+
+        lookup.Advance(Instant.Zero + Settings.QueryTimeout, _output);
+        Assert.Empty(_output.TakeSent<PingFrame>());
+
+        lookup.Advance(Instant.Zero + Settings.QueryGiveUp, _output);
+        Assert.Equal(Enumerable.Repeat(Ids.At(10), pings), _output.TakeSent<PingFrame>().Select(sent => sent.To.Id));
+    }
+
     [Fact]
     public void The_answer_to_a_repeated_query_should_count_but_measure_nothing()
     {
