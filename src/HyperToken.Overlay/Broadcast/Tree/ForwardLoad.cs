@@ -62,6 +62,9 @@ internal static class FanOutBudget
     /// <summary>The delay that is tolerated before a message counts as late: about two and a half hops.</summary>
     private const int SlackBits = 12;
 
+    /// <summary>A message that is late by this many further hops gets the full fan-out, so the deepest branches grow no deeper.</summary>
+    private const int MaxLateHops = 2;
+
     /// <summary>
     /// The number of subtrees for a chunk, normally and on the slowest connections. Each copy takes time to send, so more subtrees
     /// would not be served sooner.
@@ -85,7 +88,8 @@ internal static class FanOutBudget
             return fanOut;
 
         var isSpared = load > (Overload * meanLoad) + (2 * Indifference) || !IsLate(hops, below);
-        var share = Math.Max(isSpared ? LeastShare : LeastShareWhenLate, Math.Pow(ratio, -Steepness));
+        var leastShare = isSpared ? LeastShare : IsLate(hops - MaxLateHops, below) ? 1 : LeastShareWhenLate;
+        var share = Math.Max(leastShare, Math.Pow(ratio, -Steepness));
         return Math.Max(1, (int)(fanOut * share));
     }
 

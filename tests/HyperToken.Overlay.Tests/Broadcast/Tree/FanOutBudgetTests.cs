@@ -50,5 +50,11 @@ public sealed class FanOutBudgetTests
     public void There_should_be_one_subtree_at_least() =>
         Assert.Equal(1, FanOutBudget.Of(2, load: 2_100, meanLoad: 1_000, hops: 1, PeerId.Bits));
 
+    [Theory]
+    [InlineData(6, 16)]
+    [InlineData(7, 24)]
+    public void A_very_late_message_should_get_the_full_fan_out(int hops, int expected) =>
+        Assert.Equal(expected, Of(hops, below: PeerId.Bits - 10));
+
     private static int Of(int hops, int below) => FanOutBudget.Of(Settings.FanOut, load: 1_600, meanLoad: 1_000, hops, below);
 }
