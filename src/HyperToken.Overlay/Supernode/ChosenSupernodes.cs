@@ -210,7 +210,7 @@ internal sealed class ChosenSupernodes
 
     private void Exchange(SupernodeDirectory directory, Turn turn)
     {
-        if (Count < _settings.SupernodesPerLeaf || Draw(directory, turn) is not { } other)
+        if (Count == 1 || Count < _settings.SupernodesPerLeaf || Draw(directory, turn) is not { } other)
             return;
 
         var fullest = _all.Where(attachment => attachment != _primary).Max(attachment => attachment.Leaves);

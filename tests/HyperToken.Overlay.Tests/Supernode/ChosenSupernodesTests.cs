@@ -225,6 +225,21 @@ public sealed class ChosenSupernodesTests
         Assert.Equal(isAsked, Asked().Exists(sent => sent.To == near && sent.Frame.IsPrimary));
     }
 
+    [Fact]
+    public void A_leaf_without_standbys_should_have_none_to_exchange()
+    {
+        var single = new ChosenSupernodes(Settings with { SupernodesPerLeaf = 1 }, new RandomSource(5));
+        var turn = Turns.Of(_now, _output);
+        Know(3);
+        single.Fill(_directory, turn);
+        single.OnRegistered(Assert.Single(Asked()).To, new RegisteredFrame(RegisterOutcome.Primary, 10, 20, 0, [], null), _directory, turn);
+
+        for (var heartbeat = 0; heartbeat < 200; heartbeat++)
+            single.Balance(_directory, turn);
+
+        Assert.Empty(Asked());
+    }
+
     private void Know(int count)
     {
         for (var i = 0; i < count; i++)
