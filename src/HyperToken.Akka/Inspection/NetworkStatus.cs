@@ -131,6 +131,7 @@ public sealed class NetworkStatus
             {
                 WhyAlone = whyAlone,
                 Left = left,
+                Region = report.Region,
             };
         }
         finally

@@ -19,6 +19,11 @@ public sealed record NetworkView(string Id, long Peers, bool IsWhole, bool IsSam
     /// <summary>Peers that have left in order within the last ten minutes, and were not replaced.</summary>
     [JsonInclude]
     internal IReadOnlyList<MissingNode> Left { get; init; } = [];
+
+    /// <summary>The region of this peer, or null. The responses of the other peers do not include theirs.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal string? Region { get; init; }
 }
 
 /// <summary>A peer that does not answer any more.</summary>

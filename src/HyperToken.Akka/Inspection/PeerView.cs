@@ -30,6 +30,10 @@ public sealed record PeerView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Role { get; init; }
 
+    /// <summary>Its <c>hypertoken.region</c>; null if that is not set.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Region { get; init; }
+
     /// <summary>Makes a view of the report of a peer.</summary>
     public static PeerView Of(PeerReport report)
     {
@@ -47,6 +51,7 @@ public sealed record PeerView(
             Words.Milliseconds(report.Uptime))
         {
             Role = report.Role is { } role ? Words.Of(role.Snapshot.Role) : null,
+            Region = report.Region,
         };
     }
 }

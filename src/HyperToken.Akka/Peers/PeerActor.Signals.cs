@@ -125,6 +125,7 @@ internal sealed partial class PeerActor
         _peer.Neighbours.Role is { } role ? new RoleReport(role, _blueprint.Memory.Figures?.Score ?? 0) : null)
     {
         Time = _now,
+        Region = _blueprint.RegionName(Context.System),
         Log = Parts.Log?.Report ?? LogReport.Idle,
         Topics = Parts.TopicReport,
         Uptime = _now - _blueprint.Memory.Started,

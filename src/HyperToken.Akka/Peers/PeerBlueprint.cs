@@ -21,4 +21,11 @@ internal sealed record PeerBlueprint(
 {
     /// <summary>Keeps the peer's claims over a restart of the process; null if nothing does.</summary>
     public IActorRef? ClaimFile { get; init; }
+
+    /// <summary>Returns the name of the peer's region, if the actor system's configuration has it. Settings keep only its hash.</summary>
+    public string? RegionName(ActorSystem system)
+    {
+        var name = Settings.Peer.Region.IsSet ? system.Settings.Config.GetString("hypertoken.region") : null;
+        return RegionId.Of(name) == Settings.Peer.Region ? name?.Trim() : null;
+    }
 }

@@ -43,6 +43,9 @@ public sealed record PeerReport(
     /// <summary>How long the peer has run by then; a crash it came back from does not begin it anew.</summary>
     public TimeSpan Uptime { get; init; }
 
+    /// <summary>The name of the peer's region, or null.</summary>
+    internal string? Region { get; init; }
+
     /// <summary>The peer's log up to a second before.</summary>
     internal LogReport Log { get; init; } = LogReport.Idle;
 

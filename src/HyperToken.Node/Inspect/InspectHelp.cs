@@ -5,7 +5,7 @@ internal static class InspectHelp
 {
     public const string Text = """
         Queries:
-          peer       who the peer is: id, address, strategy, role, and its estimate of the network's size
+          peer       who the peer is: id, address, strategy, role, region, and its estimate of the network's size
           table      its routing table: contacts, their failures in a row, when each was last seen, and the round trip
           links      its open links: their encryption, frames and bytes in and out, what is queued, what was dropped
           roles      its role and score; the supernodes of a leaf, the leaves of a supernode

@@ -26,6 +26,9 @@ internal static class StatusText
     {
         var network = answer.Deserialize<NetworkView>(JsonSerializerOptions.Web)!;
         yield return Summary(network);
+        if (network.Region is { } region)
+            yield return Printable.Of($"{network.Nodes[0].Name} is in region {region}");
+
         yield return "";
         var nodes = Table([Columns, .. network.Nodes.Select(Row)], words: 3);
         foreach (var line in nodes.Concat(Topics(network.Nodes)).Concat(Subscriptions(network.Nodes)).Concat(Unattended(network.Nodes)))
