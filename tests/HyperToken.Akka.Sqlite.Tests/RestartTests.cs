@@ -23,9 +23,7 @@ public sealed class RestartTests : IDisposable
             {
                 var found = await peers[1].FindClaimAsync(key);
                 Assert.Single(found.Claims);
-
-                // On a busy machine some answer too late.
-                Assert.InRange(found.Keepers, ClaimResult.MaxKeepers / 2, ClaimResult.MaxKeepers);
+                Assert.Equal(ClaimResult.MaxKeepers, found.Keepers);
             }
         });
     }

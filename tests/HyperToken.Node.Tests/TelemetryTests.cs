@@ -72,20 +72,13 @@ public sealed class TelemetryTests : IDisposable
         using var hanging = new TcpListener(IPAddress.Loopback, 0);
         hanging.Start();
         using var relay = NodeProcess.StartInShell(
-            $"""OTEL_EXPORTER_OTLP_ENDPOINT=http://{hanging.LocalEndpoint} exec "$@" """, "relay", "--listen", "127.0.0.1:0", "--json");
+            $"""OTEL_EXPORTER_OTLP_ENDPOINT=http://{hanging.LocalEndpoint} exec "$@" 2>&1""",
+            "relay", "--listen", "127.0.0.1:0", "--json");
         await relay.ShowsAsync("ready");
         await relay.SignalAsync("TERM");
 
-        // The only export of this short run is the last one. On a busy machine the relay may give it up before it has connected.
-        var givenUp = relay.LogsAsync("the collector did not take the last metrics and traces");
-        while (!hanging.Pending() && !givenUp.IsCompleted)
-            await Task.Delay(TimeSpan.FromMilliseconds(10));
-
-        var exportedAt = DateTimeOffset.UtcNow;
-        await givenUp;
         Assert.Equal(0, await relay.ExitAsync());
-        Assert.Equal("left", relay.Events[^1].GetProperty("event").GetString());
-        Assert.True(relay.Events[^1].GetProperty("time").GetDateTimeOffset() <= exportedAt);
+        Assert.Matches("(?s)\"event\":\"left\".*the collector did not take the last metrics and traces", relay.Output);
     }
 
     /// <summary>Starts a peer that sends everything to the collector unless these variables say otherwise, and gives it a line.</summary>

@@ -1,7 +1,4 @@
-using System.Buffers.Binary;
-using System.Diagnostics;
 using System.Net;
-using System.Text;
 using HyperToken.Links;
 using HyperToken.Overlay.Wire;
 using HyperToken.Relay.Clients;
@@ -10,6 +7,8 @@ using HyperToken.Relay.Tests.Clients;
 using HyperToken.Relay.Tests.Overlay;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace HyperToken.Relay.Tests;
@@ -17,7 +16,7 @@ namespace HyperToken.Relay.Tests;
 /// <summary>Whoever is connected to a peer or relay hears of it when the actor system or the web server around it stops.</summary>
 public sealed class ShutdownTests
 {
-    private static readonly TimeSpan Promised = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan HostShutdownTimeout = TimeSpan.FromMinutes(2);
 
     [Fact]
     public async Task A_peer_whose_actor_system_terminates_should_say_goodbye()
@@ -35,17 +34,19 @@ public sealed class ShutdownTests
     [Fact]
     public async Task A_relay_whose_actor_system_terminates_should_close_its_clients_with_1012()
     {
-        await using var relay = await TestRelay.StartAsync();
+        await using var relay = await TestRelay.StartAsync(config: "akka.coordinated-shutdown.default-phase-timeout = 1 m");
         using var client = await relay.ConnectAsync();
+        using var frozen = new FrozenClock(relay.Relay);
 
         var terminating = relay.Peer.Extension.System.Terminate();
 
-        Assert.Equal((1012, "Relay is stopping"), await ReadCloseAsync(client));
+        Assert.Equal((1012, "Relay is stopping"), await client.ReadCloseAsync());
+        frozen.Dispose();
         await terminating.WaitAsync(Patience.Limit);
     }
 
     [Fact]
-    public async Task A_web_application_should_stop_long_before_its_host_loses_patience_and_tell_whoever_is_connected()
+    public async Task A_web_application_should_close_all_connections_without_the_shutdown_timeout_of_its_host()
     {
         await using var peer = await NetworkPeer.StartAsync();
         await using var relay = await ClientRelay.StartAsync(peer.Peer);
@@ -55,29 +56,15 @@ public sealed class ShutdownTests
         using var silent = await RawClient.ConnectAsync(endpoint);
         await using var neighbour = await Neighbour.ConnectAsync(peer.Peer, $"ws://{endpoint}{OverlayListener.Path}");
 
-        var start = Stopwatch.GetTimestamp();
-        var stopping = application.StopAsync();
+        using var frozen = new FrozenClock(relay);
+        var stopping = application.StopAsync().WaitAsync(HostShutdownTimeout / 2);
 
-        Assert.Equal((1012, "Relay is stopping"), await ReadCloseAsync(polite));
+        Assert.Equal((1012, "Relay is stopping"), await polite.ReadCloseAsync());
+        frozen.Dispose();
         Assert.Equal((GoodbyeFrame.Instance, LinkCloseReason.Leaving), await neighbour.ReadToEndAsync());
         await stopping;
-        Assert.InRange(Stopwatch.GetElapsedTime(start), TimeSpan.Zero, Promised);
         Assert.False(peer.Peer.Stopped.IsCancellationRequested);
         Assert.False(relay.Stopped.IsCancellationRequested);
-    }
-
-    /// <summary>Answers as clients do. On a busy machine the answer may come after the relay has given up waiting for it.</summary>
-    private static async Task<(int Status, string Words)> ReadCloseAsync(RawClient client)
-    {
-        while (true)
-        {
-            var (opcode, content) = await client.ReadAsync();
-            if (opcode != Opcode.Close)
-                continue;
-
-            await client.SendAsync(Opcode.Close, content).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            return (BinaryPrimitives.ReadUInt16BigEndian(content), Encoding.UTF8.GetString(content.AsSpan(2)));
-        }
     }
 
     /// <summary>An application with a server of its own, where clients connect at any path but that of the peers.</summary>
@@ -85,6 +72,7 @@ public sealed class ShutdownTests
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
+        builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = HostShutdownTimeout);
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
         var application = builder.Build();
         application.UseWebSockets();

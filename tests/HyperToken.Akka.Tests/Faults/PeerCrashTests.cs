@@ -7,6 +7,7 @@ using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
 using HyperToken.Overlay.Wire;
 using HyperToken.Peers;
+using HyperToken.Tests.Shared;
 using Envelope = HyperToken.Overlay.Broadcast.Envelope;
 
 namespace HyperToken.Tests.Faults;
@@ -118,14 +119,16 @@ public sealed class PeerCrashTests : FaultTestKit
     [Fact]
     public async Task What_waited_for_a_crashed_peer_should_find_its_contacts_there()
     {
-        var peers = await StartNetworkAsync(20);
-        await AwaitAssertAsync(async () => Assert.Equal(19, (await ContactsOf(peers[4])).Count), Patience);
+        // With these time-outs, the peer never suspects a contact that is merely slow.
+        var others = await StartNetworkAsync(19);
+        var peer = await StartPeerAsync(19, settings: SystemSettingsWith(LongTimeouts.Lossless));
+        await peer.JoinAsync(others[0].Contact);
+        await AwaitAssertAsync(async () => Assert.Equal(19, (await ContactsOf(peer)).Count), Patience);
         for (var crash = 0; crash < 5; crash++)
         {
-            peers[4].Actor.Tell(Kill.Instance);
+            peer.Actor.Tell(Kill.Instance);
 
-            // On a busy machine one of them may have seemed dead for a moment, and is served by another.
-            Assert.InRange((await peers[4].BroadcastAsync("line", new byte[1])).SentTo, 10, 19);
+            Assert.Equal(19, (await peer.BroadcastAsync("line", new byte[1])).SentTo);
         }
     }
 

@@ -77,11 +77,12 @@ public sealed class StandardStreamTests
     }
 
     [LinuxFact]
-    public async Task A_stopping_peer_should_broadcast_or_count_every_line_that_its_input_has_taken()
+    public async Task A_stopping_peer_should_broadcast_every_line_that_its_input_has_taken()
     {
         const int Lines = 300;
         using var listener = NodeProcess.Start(["peer", .. Anywhere]);
-        using var peer = await JoinAsync(listener);
+        using var config = new TemporaryFile("hypertoken.publish.leave-wait = 1 m");
+        using var peer = await JoinAsync(listener, "--config", config.Path);
 
         // The peer finds the lines and the signal at the same moment.
         await peer.SignalAsync("STOP");
@@ -90,10 +91,8 @@ public sealed class StandardStreamTests
         await peer.SignalAsync("CONT");
         await HasLeftAsync(peer);
 
-        // On a busy machine the time may not suffice for all.
-        var counted = peer.Events.Where(happened => happened.GetProperty("event").ValueEquals("error"))
-            .Sum(error => int.Parse(error.GetProperty("message").GetString()!.Split(' ')[0]));
-        for (var number = 1; number <= Lines - counted; number++)
+        Assert.DoesNotContain("\"event\":\"error\"", peer.Output);
+        for (var number = 1; number <= Lines; number++)
             await listener.ShowsAsync($"({number})");
 
         Assert.DoesNotContain("half", listener.Output);
@@ -111,10 +110,10 @@ public sealed class StandardStreamTests
         Assert.Throws<IOException>(() => peer.Input.WriteLine("too late"));
     }
 
-    private static async Task<NodeProcess> JoinAsync(NodeProcess first)
+    private static async Task<NodeProcess> JoinAsync(NodeProcess first, params string[] options)
     {
         await first.ShowsAsync("ready");
-        var peer = NodeProcess.Start(["peer", .. Anywhere, "--join", first.Events[0].GetProperty("address").GetString()!]);
+        var peer = NodeProcess.Start(["peer", .. Anywhere, .. options, "--join", first.Events[0].GetProperty("address").GetString()!]);
         try
         {
             await peer.ShowsAsync("joined");

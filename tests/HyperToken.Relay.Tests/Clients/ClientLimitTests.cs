@@ -13,10 +13,12 @@ public sealed class ClientLimitTests
         await using var relay = await TestRelay.StartAsync(new ClientSettings { MessageLimit = new MessageLimit { Window = TimeSpan.FromHours(1) } });
         using var eager = await relay.ConnectAsync();
         using var other = await relay.ConnectAsync();
+        using var frozen = new FrozenClock(relay.Relay);
         for (var i = 0; i < 101; i++)
             await eager.SendAsync($"{{\"type\":\"n{i}\"}}");
 
         Assert.Equal((1008, "Rate limit exceeded"), await eager.ReadCloseAsync());
+        frozen.Dispose();
         await other.ReadUntilAsync("\"n99\"");
         Assert.Equal($"{{\"type\":\"peer:left\",\"peerId\":\"{eager.Id}\"}}", await other.ReadTextAsync());
         await Patience.UntilAsync(() => relay.Counters.Closed(CloseReason.RateLimit) == 1, "the reason is counted");
@@ -63,6 +65,7 @@ public sealed class ClientLimitTests
         await client.SendAsync(Opcode.Ping, [1]);
         Assert.Equal(Opcode.Pong, (await client.ReadAsync()).Opcode);
 
+        using var frozen = new FrozenClock(relay.Relay);
         var part = Encoding.UTF8.GetBytes(new string('x', (10_001 / frames) + 1));
         for (var i = 0; i < frames; i++)
             await client.SendAsync(i == 0 ? Opcode.Text : default, part, isLast: i == frames - 1);

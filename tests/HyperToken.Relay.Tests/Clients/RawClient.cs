@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
@@ -10,10 +9,6 @@ namespace HyperToken.Relay.Tests.Clients;
 /// <summary>A client that does with its frames what a test wants, and reads when it wants.</summary>
 internal sealed class RawClient : IDisposable
 {
-    /// <summary>A relay waits at least this long for the answer to its close frame.</summary>
-    private static readonly TimeSpan ShortestCloseLimit = TimeSpan.FromSeconds(2);
-
-    private readonly Stopwatch _age = Stopwatch.StartNew();
     private readonly TcpClient _connection;
     private readonly Stream _stream;
 
@@ -94,6 +89,7 @@ internal sealed class RawClient : IDisposable
     }
 
     /// <summary>Reads a close frame, after whatever comes before it, and waits for the end of the connection.</summary>
+    /// <remarks>Use a <see cref="FrozenClock"/>: the relay resets the connection if the reply to its close frame is late.</remarks>
     public async Task<(int Status, string Words)> ReadCloseAsync()
     {
         while (true)
@@ -130,16 +126,9 @@ internal sealed class RawClient : IDisposable
 
     private async Task AnswerCloseAsync(byte[] content)
     {
-        try
-        {
-            await SendAsync(Opcode.Close, content);
-            using var limit = new CancellationTokenSource(Patience.Limit);
-            Assert.Equal(0, await _stream.ReadAsync(new byte[1], limit.Token));
-        }
-        catch (IOException) when (_age.Elapsed >= ShortestCloseLimit)
-        {
-            // On a busy machine the answer can be so late that the relay is right to cut the connection.
-        }
+        await SendAsync(Opcode.Close, content);
+        using var limit = new CancellationTokenSource(Patience.Limit);
+        Assert.Equal(0, await _stream.ReadAsync(new byte[1], limit.Token));
     }
 
     private async Task<byte[]> ReadAsync(int length)

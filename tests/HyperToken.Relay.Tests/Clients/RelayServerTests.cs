@@ -58,6 +58,7 @@ public sealed class RelayServerTests
         await client.SendAsync(Opcode.Ping, "are you there"u8.ToArray());
         Assert.Equal((Opcode.Pong, "are you there"), await client.ReadAsync() is var (opcode, content) ? (opcode, Encoding.UTF8.GetString(content)) : default);
 
+        using var frozen = new FrozenClock(relay.Relay);
         await client.SendAsync(Opcode.Close, [0x0f, 0xa0, .. "done"u8]);
         Assert.Equal((4000, "done"), await client.ReadCloseAsync());
         await Patience.UntilAsync(() => relay.Counters.Closed(CloseReason.Client) == 1, "the reason is counted");
@@ -83,6 +84,7 @@ public sealed class RelayServerTests
     {
         await using var relay = await TestRelay.StartAsync();
         using var client = await relay.ConnectAsync();
+        using var frozen = new FrozenClock(relay.Relay);
         await client.SendAsync((Opcode)opcode, content);
         Assert.Equal(status, (await client.ReadCloseAsync()).Status);
     }
@@ -168,8 +170,10 @@ public sealed class RelayServerTests
         var relay = await TestRelay.StartAsync();
         using var polite = await relay.ConnectAsync();
         using var rude = await relay.ConnectAsync();
+        using var frozen = new FrozenClock(relay.Relay);
         var stopping = relay.DisposeAsync().AsTask();
         Assert.Equal((1012, "Relay is stopping"), await polite.ReadCloseAsync());
+        frozen.Dispose();
         await stopping.WaitAsync(Patience.Limit);
         await Assert.ThrowsAsync<SocketException>(() => RawClient.OpenAsync(relay.Endpoint));
     }

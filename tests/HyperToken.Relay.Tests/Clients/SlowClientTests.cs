@@ -89,6 +89,8 @@ public sealed class SlowClientTests
         while (!left.IsCompleted)
             await sender.SendAsync($"{{\"type\":\"p2p\",\"targetPeerId\":\"{stuck.Id}\",\"payload\":\"{Long}\"}}");
 
+        // Freeze only now: until here the relay needs its clock to stop waiting for the stuck client.
+        using var frozen = new FrozenClock(relay.Relay);
         Assert.Equal((1013, "Too slow"), await stuck.ReadCloseAsync());
         Assert.Equal(1, relay.Counters.Closed(CloseReason.TooSlow));
     }
