@@ -9,19 +9,16 @@ namespace HyperToken;
 public sealed partial class HyperTokenPeer
 {
     /// <summary>
-    /// Claims a value for a key, and stores the claim on the peers closest to the key. Contradictions cannot be hidden: if another value is
-    /// claimed for the key, or the same value with another key pair, all peers receive <see cref="ClaimsContradicted"/>. While 64 claims
-    /// and searches of this peer are in flight, further calls complete immediately with no answers.
+    /// Claims a value for a key, and stores the claim on the peers closest to the key. A claim of another value for the key, or of the same
+    /// value with another key pair, is detected, and all peers receive <see cref="ClaimsContradicted"/>. While 64 claims and searches of
+    /// this peer are in flight, further calls complete at once, without responses.
     /// </summary>
-    /// <param name="key">The key to claim, compared byte for byte; see <see cref="Claim.KeyOf(string)"/>.</param>
+    /// <param name="key">What the claim is about. Every byte counts; see <see cref="Claim.KeyOf(string)"/>.</param>
     /// <param name="value">The value, at most 4,096 bytes.</param>
     /// <param name="until">When the claim expires: 1 minute to 366 days from now.</param>
-    /// <param name="author">
-    /// The key pair that signs the claim. The default is the peer's own, which exists only if the peer was started with a key or an
-    /// address.
-    /// </param>
-    /// <returns>The number of peers that keep the claim, the reason for any rejection, and any other claim for the key.</returns>
-    /// <exception cref="ArgumentException">The value is too long, the claim expires too early or too late, or there is no key to sign with.</exception>
+    /// <param name="author">Signs the claim. By default the peer's own key, if it was started with a key or an address.</param>
+    /// <returns>How many peers keep the claim, why others do not, and another claim for the key if there is one.</returns>
+    /// <exception cref="ArgumentException">The value is too long, the expiry is out of range, or there is no key to sign with.</exception>
     public Task<ClaimResult> ClaimAsync(string key, ReadOnlyMemory<byte> value, DateTimeOffset until, KeyPair? author = null) =>
         ClaimAsync(Claim.KeyOf(key), value, until, author);
 
@@ -30,10 +27,10 @@ public sealed partial class HyperTokenPeer
         ClaimAsync(Claim.KeyOf(key.Span), value, until, author);
 
     /// <summary>
-    /// Requests the claims for a key from the peers closest to that key. While 64 claims and searches of this peer are in flight, further
-    /// calls complete immediately with no answers.
+    /// Asks the peers closest to a key for its claims. While 64 claims and searches of this peer are in flight, further calls complete at
+    /// once, without responses.
     /// </summary>
-    /// <param name="key">The key to look up, compared byte for byte; see <see cref="Claim.KeyOf(string)"/>.</param>
+    /// <param name="key">What the claims are about. Every byte counts; see <see cref="Claim.KeyOf(string)"/>.</param>
     /// <returns>No claim, one, or two that contradict each other, and how many peers have answered.</returns>
     public Task<ClaimResult> FindClaimAsync(string key) => FindClaimAsync(Claim.KeyOf(key));
 

@@ -26,8 +26,8 @@ public sealed partial class HyperTokenPeer
         }
     }
 
-    /// <summary>Runs the handshake on a connection that another peer has opened, and starts a link on it.</summary>
-    /// <returns>The link's channel and the remote peer's id, or null if the handshake fails. A failure closes the connection.</returns>
+    /// <summary>Runs the handshake on a connection that another peer has opened, and makes a link of it.</summary>
+    /// <returns>The link's channel and the remote id. If the handshake fails, closes the connection and returns null.</returns>
     internal async Task<(IByteChannel Channel, PeerId Remote)?> AcceptAsync(IByteChannel connection, CancellationToken limit)
     {
         try
@@ -46,7 +46,7 @@ public sealed partial class HyperTokenPeer
     /// <summary>Moves the link to a peer onto a better connection, which this peer has dialled.</summary>
     internal void MoveLink(IByteChannel channel, PeerId proven) => HandOver(new TransportActor.MoveLink(channel, proven), channel);
 
-    /// <summary>Sends a goodbye over a channel from <see cref="AcceptAsync"/> and closes it, because its server is stopping.</summary>
+    /// <summary>Closes a channel from <see cref="AcceptAsync"/> gracefully, because its server is about to stop.</summary>
     internal void HangUp(IByteChannel channel) => Actor.Tell(new TransportActor.HangUp(channel), ActorRefs.NoSender);
 
     /// <summary>Applies new network secrets and allowed peers, and closes the links that they do not admit.</summary>

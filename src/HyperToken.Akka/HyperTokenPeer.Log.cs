@@ -19,17 +19,14 @@ public sealed partial class HyperTokenPeer
     internal LogHandle Log { get; }
 
     /// <summary>
-    /// Calls a handler for every broadcast after the subscription's cursor, including the peer's own. Delivery is at least once, one
-    /// message at a time, and in order for each publisher. Outside a cluster, the subscription needs <c>hypertoken.log.path</c> to survive
-    /// a restart.
+    /// Calls a method for every broadcast since the last one that it has handled, the peer's own included: at least once, one at a time, and in
+    /// order for each publisher. Outside a cluster it needs <c>hypertoken.log.path</c> to survive the process.
     /// </summary>
-    /// <param name="name">The subscription's name on this node, at most 256 characters. A later subscriber of that name replaces this one.</param>
-    /// <param name="start">Where the subscription starts if it has no cursor yet.</param>
-    /// <param name="handler">
-    /// Handles a message. The message is confirmed when the task succeeds, and redelivered after a back-off if the task fails.
-    /// </param>
+    /// <param name="name">Its name on this node, at most 256 characters. A later subscriber of that name replaces this one.</param>
+    /// <param name="start">Where a new subscription starts.</param>
+    /// <param name="handler">Handles a message. Success confirms the message; after a failure it is redelivered with back-off.</param>
     /// <param name="onGap">Called when messages are lost.</param>
-    /// <returns>The subscription, once it has started. Dispose it to unsubscribe; its cursor is kept.</returns>
+    /// <returns>The subscription, once it has begun. Dispose it to end it; its cursor stays.</returns>
     public Task<IAsyncDisposable> SubscribeNamedAsync(
         string name, SubscriptionStart start, Func<Confirmable<EnvelopeBody>, Task> handler, Action<SubscriptionGap> onGap)
     {
@@ -45,8 +42,8 @@ public sealed partial class HyperTokenPeer
     /// <summary>Publishes a message to every peer. The task completes when enough peers have it in their log files.</summary>
     /// <param name="type">The application's name for the kind of message, at most 256 characters.</param>
     /// <param name="payload">The content, at most <c>hypertoken.broadcast.max-payload</c>. Must not be changed afterwards.</param>
-    /// <param name="copies">The number of log files that must store the message, including this peer's own: 1 to 8.</param>
-    /// <param name="limit">How long to wait for the copies, at most an hour.</param>
+    /// <param name="copies">The number of files, 1 to 8. This peer's own counts.</param>
+    /// <param name="limit">How long to wait for them, at most an hour.</param>
     /// <exception cref="TimeoutException">The message was published, but too few files are known to have it.</exception>
     /// <exception cref="Storage.LogFileException">The message was sent, but this peer's file cannot be written.</exception>
     /// <exception cref="PeerBusyException">The message was not published: see <see cref="BroadcastAsync(string, ReadOnlyMemory{byte})"/>.</exception>
@@ -72,7 +69,7 @@ public sealed partial class HyperTokenPeer
     internal Task StopSubscriptionsAsync(StopSubscriptions which) =>
         AskUnlessStoppedAsync(Actor, new LogRequest(which), NamedSubscription.StopLimit);
 
-    /// <summary>Sends a request to the log or the topics and awaits the response. A stopped peer is not an error.</summary>
+    /// <summary>Sends a request to the log or the topics and awaits the response, unless they have stopped with their peer.</summary>
     internal async Task AskUnlessStoppedAsync(IActorRef actor, NodeSignal request, TimeSpan extraWait = default)
     {
         try
@@ -85,9 +82,7 @@ public sealed partial class HyperTokenPeer
         }
     }
 
-    /// <summary>
-    /// Waits until other nodes have received this node's topic messages, then sends a goodbye. Returns the remaining time.
-    /// </summary>
+    /// <summary>Waits until other nodes have received the pending topic messages, and says goodbye. Returns the remaining time.</summary>
     private async Task<TimeSpan> LeaveTopicsAsync(TimeSpan wait)
     {
         if (_memory.Topics is not { } topics)
@@ -100,7 +95,7 @@ public sealed partial class HyperTokenPeer
             await drained.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        // Reject new messages now: draining the topics may use up the time needed to send them.
+        // Stop accepting broadcasts: the topics may use up the time that is needed to send them.
         _memory.Publications.SetLeaving(true);
         topics.Queue.SetLeaving(true);
         await AskUnlessStoppedAsync(topics.Actor, new LeaveTopics(began + wait), wait).ConfigureAwait(false);

@@ -6,7 +6,7 @@ namespace HyperToken;
 /// <content>Subscriptions to messages and other events.</content>
 public sealed partial class HyperTokenPeer
 {
-    /// <summary>Sends every <see cref="IPeerEvent"/> to an actor, until the actor stops or <see cref="UnsubscribeAsync"/> is called.</summary>
+    /// <summary>Sends every <see cref="IPeerEvent"/> to an actor, until the actor stops or unsubscribes.</summary>
     public Task SubscribeAsync(IActorRef subscriber)
     {
         ArgumentNullException.ThrowIfNull(subscriber);
@@ -20,8 +20,8 @@ public sealed partial class HyperTokenPeer
         return AskAsync<PeerRequests.Done>(new PeerRequests.Unsubscribe(subscriber));
     }
 
-    /// <summary>Calls a method for every <see cref="IPeerEvent"/>, one at a time. The method may be slow; its exceptions are logged.</summary>
-    /// <returns>The subscription. Dispose it to unsubscribe.</returns>
+    /// <summary>Calls a method for every <see cref="IPeerEvent"/>, one at a time. It may be slow; its exceptions are logged.</summary>
+    /// <returns>The subscription; dispose it to end it.</returns>
     public async Task<IAsyncDisposable> SubscribeAsync(Action<IPeerEvent> handler)
     {
         ArgumentNullException.ThrowIfNull(handler);
@@ -31,10 +31,10 @@ public sealed partial class HyperTokenPeer
         return new Subscription(subscriber, _timeout);
     }
 
-    /// <summary>Starts an actor that works with this peer, such as a relay. The actor receives all events, including messages between relays.</summary>
+    /// <summary>Starts a companion: an actor, such as a relay, that belongs to the peer and also receives internal messages.</summary>
     /// <param name="companion">The actor.</param>
-    /// <param name="name">The prefix of the actor's name. The peer's id is appended.</param>
-    /// <param name="interest">Selects which messages the actor receives, and in what form.</param>
+    /// <param name="name">The prefix of the actor's name. The peer's id follows it.</param>
+    /// <param name="interest">Which messages the actor receives, and whether in batches.</param>
     internal async Task<IActorRef> StartCompanionAsync(Props companion, string name, Interest interest = default)
     {
         var actor = await Extension.Guardian.Ask<IActorRef>(new HyperTokenGuardian.StartCompanion(companion, $"{name}-{Id.ShortId}"), _timeout).ConfigureAwait(false);

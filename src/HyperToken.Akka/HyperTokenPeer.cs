@@ -15,10 +15,9 @@ using HyperToken.Topics;
 namespace HyperToken;
 
 /// <summary>
-/// The application's handle to a running peer. Thread-safe. A call fails with <see cref="PeerUnavailableException"/> if the peer has
-/// stopped or crashes before it responds, and with <see cref="AskTimeoutException"/> if it does not respond within
-/// <c>hypertoken.ask-timeout</c>. That time-out excludes the time allowed for delivering a message. Broadcasts have their own time-out,
-/// <c>hypertoken.publish.max-wait</c>.
+/// A running peer, as the application sees it. It is thread-safe. A call fails with <see cref="PeerUnavailableException"/> if the peer has
+/// stopped or crashes before it responds, and with <see cref="AskTimeoutException"/> after <c>hypertoken.ask-timeout</c>. A message's time
+/// in transit does not count, and broadcasts have their own time-out, <c>hypertoken.publish.max-wait</c>.
 /// </summary>
 /// <remarks>The peer leaves its network by itself when its actor system shuts down: see <see cref="HyperTokenExtension"/>.</remarks>
 public sealed partial class HyperTokenPeer : IAsyncDisposable
@@ -56,57 +55,53 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     /// <summary>The key with which the peer proves its id; null if only peers of the same process can reach it.</summary>
     internal KeyPair? Keys { get; }
 
-    /// <summary>The settings the peer was started with.</summary>
     internal HyperTokenSettings Settings { get; }
 
-    /// <summary>The extension that started the peer.</summary>
     internal HyperTokenExtension Extension { get; }
 
-    /// <summary>Cancelled when the peer has stopped, on request or because it crashed too often.</summary>
+    /// <summary>Cancelled when the peer has stopped, because somebody stopped it or because it crashed too often.</summary>
     public CancellationToken Stopped => _stopped;
 
-    /// <summary>Runs the handshake on the peer's connections. Available only if the peer has <see cref="Keys"/>.</summary>
+    /// <summary>Proves the peer's id on its connections. Available only if the peer has <see cref="Keys"/>.</summary>
     internal PeerAuthentication Authentication => _memory.Authentication!;
 
-    /// <summary>Why the peer has not joined its network yet; null if it has joined, or has no network to join.</summary>
+    /// <summary>Why the peer has not reached the network it should join; null if it has, or was given none.</summary>
     internal string? Obstacle { get; set; }
 
-    /// <summary>Why the peer is currently isolated. Unlike <see cref="Obstacle"/>, it is set again when the peer loses all neighbours.</summary>
+    /// <summary>Why the peer is isolated now. Unlike <see cref="Obstacle"/>, it is set again when the peer loses all contacts.</summary>
     internal string? WhyAlone { get; set; }
 
-    /// <summary>
-    /// Whether a component started the peer for its own use. <see cref="HyperTokenExtension.FindPeer"/> skips such peers.
-    /// </summary>
+    /// <summary>Whether <see cref="HyperTokenExtension.FindPeer"/> skips the peer, because a library started it for its own use.</summary>
     internal bool IsPrivate { get; set; }
 
-    /// <summary>Distinguishes a requested stop from a crash.</summary>
+    /// <summary>Whether a graceful shutdown was requested, so that the peer's stop is not a crash.</summary>
     internal bool WasToldToLeave { get; private set; }
 
-    /// <summary>Exchanges status reports with other peers; null if that service was not started.</summary>
+    /// <summary>Exchanges status requests with other peers; null if it was not started.</summary>
     internal NetworkStatus? Status { get; set; }
 
-    /// <summary>Queries about the peer's environment, such as its cluster, for a host's admin endpoint.</summary>
+    /// <summary>Further queries for the admin endpoint, such as the query about the peer's cluster.</summary>
     internal IReadOnlyList<IInspectionQuery> HostQueries { get; set; } = [];
 
     /// <summary>Counts the clients of the peer's relay; null if it has none.</summary>
     internal Func<int>? CountClients { get; set; }
 
-    /// <summary>Returns the validity dates of the server's HTTPS certificate; null without a certificate.</summary>
+    /// <summary>Returns the validity of the HTTPS certificate of the peer's server; null without one.</summary>
     internal Func<CertificateDates>? Certificate { get; set; }
 
-    /// <summary>Returns why the peer's subscription may be stuck, and the remedy. Only a program that knows its subscriber sets it.</summary>
+    /// <summary>Returns why the peer's subscription may be stuck, and the remedy. Set by programs that know their subscriber.</summary>
     internal Func<string?>? WhyStuck { get; set; }
 
-    /// <summary>The strategy the peer follows now, read without asking its actor; <see cref="RoutingStrategy.Auto"/> until the peer has chosen one.</summary>
+    /// <summary>The current strategy, read without asking the actor; <see cref="RoutingStrategy.Auto"/> until one is chosen.</summary>
     internal RoutingStrategy Strategy => _memory.Strategy;
 
-    /// <summary>The state that outlives the peer's actors. Other threads may read only the parts that are documented as thread-safe.</summary>
+    /// <summary>The state that outlives the peer's actors. Other threads may read only the parts that say so.</summary>
     internal PeerMemory Memory => _memory;
 
     /// <summary>Joins a network.</summary>
     /// <param name="seeds">The bootstrap peers to join through; none, if this is the first peer of its network.</param>
-    /// <returns>The number of peers found. If it is zero, no bootstrap peer has responded yet, and the peer keeps retrying.</returns>
-    /// <remarks>A peer with a key and no address is a leaf: it cannot start a network, and with bootstrap peers it waits until a peer accepts it.</remarks>
+    /// <returns>How many peers it found. If that is none, no bootstrap peer has answered yet, and the peer keeps trying.</returns>
+    /// <remarks>A peer with a key and no address is a leaf: it cannot found a network, and waits until a peer accepts it.</remarks>
     public Task<JoinCompleted> JoinAsync(params IReadOnlyList<Contact> seeds)
     {
         ArgumentNullException.ThrowIfNull(seeds);
@@ -116,7 +111,7 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
         return seeds.Count > 0 || Contact.IsDialable ? AskAsync<JoinCompleted>(new PeerRequests.Join(seeds)) : JoinNobodyAsync();
     }
 
-    /// <summary>Connects to a peer whose address is known and whose id is not. The result can be used as a bootstrap peer for <see cref="JoinAsync"/>.</summary>
+    /// <summary>Connects to a peer of which only the address is known. Pass the result to <see cref="JoinAsync"/>.</summary>
     /// <param name="address">Where the other peer listens: <c>ws://host:port/overlay</c> or <c>wss://…</c>, with or without the path.</param>
     /// <exception cref="DialException">No peer answers there in time, or this peer has no key.</exception>
     public Task<Contact> IntroduceAsync(string address)
@@ -129,21 +124,21 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     public async Task<LookupResult> FindNodeAsync(PeerId target) =>
         (await AskAsync<LookupCompleted>(new PeerRequests.FindNode(target)).ConfigureAwait(false)).Result;
 
-    /// <summary>Finds the supernodes that a leaf is attached to, from the record that the leaf has published. Works with the strategy hybrid.</summary>
+    /// <summary>Finds the supernodes of a leaf from the record that the leaf has published. Requires the hybrid strategy.</summary>
     public async Task<LocateResult> LocateAsync(PeerId leaf) =>
         (await AskAsync<LocateCompleted>(new PeerRequests.Locate(leaf)).ConfigureAwait(false)).Result;
 
     /// <summary>
-    /// Switches to another strategy without losing or repeating a message. With <see cref="RoutingStrategy.Auto"/> the peer picks the strategy that
-    /// suits the current size of the network. Subscribers receive every switch as <see cref="PeerStrategyChanged"/>.
+    /// Switches to another strategy without losing or repeating a message. With <see cref="RoutingStrategy.Auto"/> the peer keeps adapting
+    /// its strategy to the size of the network. Subscribers receive <see cref="PeerStrategyChanged"/> for every switch.
     /// </summary>
-    /// <exception cref="InvalidOperationException">Other peers cannot dial this one, so it is always a leaf and follows the strategy of its supernodes.</exception>
+    /// <exception cref="InvalidOperationException">The peer cannot be dialled, so it is a leaf and follows its supernodes.</exception>
     public Task SwitchStrategyAsync(RoutingStrategy strategy) =>
         Contact.IsDialable
             ? AskAsync<PeerRequests.Done>(new PeerRequests.SwitchStrategy(strategy))
             : throw new InvalidOperationException("A peer that nobody can dial is a leaf, and follows its supernodes: its strategy cannot be switched.");
 
-    /// <summary>Runs a round of maintenance now: the peer pings every contact and looks for more where its table is sparse.</summary>
+    /// <summary>Runs a round of maintenance now: the peer pings every contact and looks for more where its table is thin.</summary>
     public Task<MaintenanceCompleted> MaintainAsync() =>
         AskAsync<MaintenanceCompleted>(PeerRequests.Maintain.Instance);
 
@@ -151,15 +146,15 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     public Task<PeerReport> InspectAsync() => AskAsync<PeerReport>(PeerRequests.Inspect.Instance);
 
     /// <summary>
-    /// Leaves the network gracefully and stops. The peer waits up to <c>hypertoken.publish.leave-wait</c> for its last messages to be
-    /// acknowledged, then notifies its neighbours.
+    /// Leaves the network and stops. The peer waits until others have acknowledged its last messages, for <c>hypertoken.publish.leave-wait</c> at
+    /// most, and says goodbye to its neighbours.
     /// </summary>
     public Task LeaveAsync() => LeaveAsync(Settings.Publish.LeaveWait);
 
-    /// <summary>Stops the peer immediately, as a crash would, without notifying its neighbours.</summary>
+    /// <summary>Stops the peer at once, as a crash would, without notifying its neighbours.</summary>
     public async Task KillAsync()
     {
-        // Flush accepted messages first: their publishers' tasks have already completed.
+        // Callers were promised that their messages are on their way.
         if (_memory.Topics is { } topics && Settings.SelectiveTopics.Count > 0)
             await AskUnlessStoppedAsync(topics.Actor, new TopicHost.SendAdmitted()).ConfigureAwait(false);
 
@@ -168,12 +163,12 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
         await Log.Closed.WaitAsync(_timeout).ConfigureAwait(false);
     }
 
-    /// <summary>Stops the peer as <see cref="KillAsync"/> does, if it still runs. Prefer <see cref="LeaveAsync()"/>, which notifies the neighbours.</summary>
+    /// <summary>Calls <see cref="KillAsync"/>. Prefer <see cref="LeaveAsync()"/>, which notifies the neighbours.</summary>
     public async ValueTask DisposeAsync() => await KillAsync().ConfigureAwait(false);
 
     /// <summary>
-    /// Leaves because the actor system is shutting down. A peer that is linked only within this system skips the goodbye: its neighbours
-    /// are stopping too, and thousands of goodbyes would delay the shutdown.
+    /// Leaves because the actor system shuts down. A peer that is linked to peers of the same system only has nobody to say goodbye to: all of
+    /// them are about to stop, and thousands of goodbyes would only hold up the shutdown.
     /// </summary>
     internal Task LeaveAtShutdownAsync(LeavePhase phase) =>
         IsLinkedToOtherSystems || IsLeafWithoutLinks ? phase.LeaveAsync(this) : Task.CompletedTask;
@@ -185,7 +180,7 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     {
         WasToldToLeave = true;
 
-        // The actor responds to only one caller. The application and the shutdown may both call this, so they share one task.
+        // The actor responds to one caller only. If the application and the actor system's shutdown both call, they share a task.
         lock (_lock)
             return _leaving = _leaving.IsCompleted ? LeaveOnceAsync(wait) : _leaving;
     }
@@ -196,7 +191,7 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     /// <summary>Such a leaf may hold messages for the next supernode that it finds.</summary>
     private bool IsLeafWithoutLinks => Keys is not null && _memory.Self.Mode == ContactMode.Leaf && !HasLinks;
 
-    /// <summary>A peer that cannot be dialled cannot start a network, so a normal join would never complete.</summary>
+    /// <summary>A peer that nobody can dial cannot begin a network, so it would wait for ever.</summary>
     private async Task<JoinCompleted> JoinNobodyAsync()
     {
         var links = (await InspectAsync().ConfigureAwait(false)).Links.Count;
@@ -208,7 +203,7 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
 
     private async Task LeaveOnceAsync(TimeSpan wait)
     {
-        // Stop subscriptions first, because subscribers may publish while they handle their last messages.
+        // First, because subscribers may publish while they handle their last messages.
         await StopSubscriptionsAsync().ConfigureAwait(false);
         try
         {
@@ -219,7 +214,7 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
         }
         finally
         {
-            // If the peer crashed instead of leaving, it restarts and must accept messages again. Otherwise the queue stays closed.
+            // A peer that has left has closed the queue for good. One that has crashed instead goes on.
             _memory.Publications.SetLeaving(false);
         }
 
@@ -227,10 +222,10 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     }
 
     /// <param name="request">The request.</param>
-    /// <param name="way">The time that the peer may spend waiting for other peers. It is added to the ask time-out.</param>
+    /// <param name="way">Extends the time-out by how long the actor itself may wait for other peers.</param>
     private Task<TAnswer> AskAsync<TAnswer>(object request, TimeSpan way = default) => AskAsync<TAnswer>(Actor, request, way);
 
-    /// <summary>Asks the peer's actor, or another actor that stops with the peer.</summary>
+    /// <summary>Asks the peer's actor, or one that stops with it.</summary>
     internal async Task<TAnswer> AskAsync<TAnswer>(IActorRef actor, object request, TimeSpan way = default)
     {
         try

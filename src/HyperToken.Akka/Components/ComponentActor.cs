@@ -5,8 +5,8 @@ using HyperToken.Peers;
 namespace HyperToken.Components;
 
 /// <summary>
-/// Gives the log or the topics of a peer their thread, their time and their turns. A turn comes after the messages that are in the mailbox,
-/// so that they share its commit or its packets. The state is in the host, which outlives a crash. The actor stops with its peer.
+/// Runs the log or the topics of a peer, and supplies their timer. A turn is queued behind the messages in the mailbox, so that these share
+/// one commit or one batch of packets. The state is in the host, which outlives a crash. The actor stops with its peer.
 /// </summary>
 internal sealed class ComponentActor(ComponentHost host) : UntypedActor, IWithTimers
 {

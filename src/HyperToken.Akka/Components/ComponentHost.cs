@@ -5,12 +5,12 @@ using HyperToken.Peers;
 
 namespace HyperToken.Components;
 
-/// <summary>Owns a component of the core, and does for it what needs I/O. Only its <see cref="ComponentActor"/> calls it.</summary>
-/// <param name="extension">The surroundings of the peer.</param>
+/// <summary>Owns a protocol component and performs its I/O. Only its <see cref="ComponentActor"/> calls it.</summary>
+/// <param name="extension">The extension that started the peer.</param>
 /// <param name="name">Keeps its warnings apart from those of other components.</param>
 internal abstract class ComponentHost(HyperTokenExtension extension, string name) : INodeOutput
 {
-    /// <summary>The least time between two reports to the peer.</summary>
+    /// <summary>The minimum interval between two reports to the peer.</summary>
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(100);
 
     private Instant _reportedAt;
@@ -22,7 +22,7 @@ internal abstract class ComponentHost(HyperTokenExtension extension, string name
 
     public IActorRef Peer => Outbox.ActorOf(NodePart.Peer);
 
-    /// <summary>The time of the next turn. It has passed if work waits.</summary>
+    /// <summary>The time of the next turn. It is in the past if work is pending.</summary>
     public virtual Instant NextDeadline => Instant.Min(Component.NextDeadline, _reportAt);
 
     protected HyperTokenExtension Extension => extension;
@@ -45,7 +45,7 @@ internal abstract class ComponentHost(HyperTokenExtension extension, string name
             Component.Handle(signal, now);
     }
 
-    /// <summary>Takes a message that is no signal. Returns false if it is unknown.</summary>
+    /// <summary>Handles a message that is not a signal. Returns false if the message is unknown.</summary>
     public abstract bool TryReceive(object message, IActorRef sender, Instant now);
 
     public virtual void Advance(Instant now)
@@ -59,7 +59,7 @@ internal abstract class ComponentHost(HyperTokenExtension extension, string name
         Outbox.Signal(Report());
     }
 
-    /// <summary>The actor has stopped for good.</summary>
+    /// <summary>Called when the actor has stopped permanently.</summary>
     public abstract void Close();
 
     public virtual void Signal(NodeSignal signal)

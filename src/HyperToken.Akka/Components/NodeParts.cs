@@ -17,8 +17,8 @@ using HyperToken.Topics;
 namespace HyperToken.Components;
 
 /// <summary>
-/// The log and the topics as the peer's actor sees them. It starts each when it is first needed, so other peers pay nothing, and from then
-/// on exchanges signals with it. Only the peer's actor uses it, and it outlives that actor's crashes.
+/// Connects the peer's actor to the log and the topics. Each part starts on first use, so it costs nothing in peers that do not need it.
+/// Only the peer's actor uses this class, which outlives that actor's crashes.
 /// </summary>
 internal sealed class NodeParts
 {
@@ -48,7 +48,7 @@ internal sealed class NodeParts
 
     private TopicsHandle? Topics => _blueprint.Memory.Topics;
 
-    /// <summary>Connects the parts to a new life of the peer's actor.</summary>
+    /// <summary>Connects the parts to a new incarnation of the peer's actor.</summary>
     public void OnPeerStarted(PeerBlueprint blueprint, IActorRef self, LinkBook links, Action onLogStarted)
     {
         (_blueprint, _self, _links, _onLogStarted) = (blueprint, self, links, onLogStarted);
@@ -61,7 +61,7 @@ internal sealed class NodeParts
         _outbox.Flush();
     }
 
-    /// <summary>Fails the publishers that wait for disks, because their messages may never leave.</summary>
+    /// <summary>Fails the publishers that wait for log files, because their messages may never be sent.</summary>
     public void OnPeerCrashed(Exception cause)
     {
         Flush(sentTo: 0);
@@ -69,7 +69,7 @@ internal sealed class NodeParts
         _outbox.Flush();
     }
 
-    /// <summary>Passes on that a link has opened or closed, or has replaced another.</summary>
+    /// <summary>Notifies the parts that a link has opened or closed, or has replaced another.</summary>
     public void OnLinkChanged(PeerId id)
     {
         if ((Log is null && Topics is null) || (_links.Find(id) is var link && link == _announced.GetValueOrDefault(id)))
@@ -115,7 +115,7 @@ internal sealed class NodeParts
         return true;
     }
 
-    /// <summary>Sends a signal to the topics, after the broadcasts that the peer has heard so far.</summary>
+    /// <summary>Sends a signal to the topics, after the broadcasts that the peer has received so far.</summary>
     public void TellTopics(NodeSignal signal)
     {
         FlushHeard();
@@ -127,7 +127,7 @@ internal sealed class NodeParts
     {
         switch (signal)
         {
-            // A released peer would close the link at a frame that it does not know.
+            // A peer of an earlier release closes the link when it receives an unknown frame.
             case SendLogFrame send when _links.Find(send.To) is { KnowsLog: true }:
                 _links.Send(send.To, send.Frame, now);
                 break;
@@ -153,7 +153,7 @@ internal sealed class NodeParts
         }
     }
 
-    /// <summary>Hands both parts what the peer's turn has brought.</summary>
+    /// <summary>Sends both parts the output of the peer's turn.</summary>
     /// <param name="sentTo">The number of contacts that got the peer's last pack.</param>
     public void Flush(int sentTo)
     {
@@ -165,7 +165,7 @@ internal sealed class NodeParts
     }
 
     /// <summary>
-    /// Sends the signals so far. Call it before a publisher hears of its success, so that its next request cannot overtake them.
+    /// Sends the pending signals. Call it before completing a publisher's task, so that the publisher's next request cannot overtake them.
     /// </summary>
     public void SendSignals()
     {
@@ -173,7 +173,7 @@ internal sealed class NodeParts
         _outbox.Flush();
     }
 
-    /// <summary>Has the log hand over what it keeps, the peer's last broadcasts included.</summary>
+    /// <summary>Starts the hand-over of the log, including the peer's last broadcasts.</summary>
     public void HandOverLog()
     {
         Log?.Gateway.Flush();
@@ -200,7 +200,7 @@ internal sealed class NodeParts
         return _blueprint.Memory.Topics = topics;
     }
 
-    /// <summary>Tells a part that has just started all that it has missed.</summary>
+    /// <summary>Sends the current state to a part that has just started.</summary>
     private void Introduce(NodePart part, IActorRef actor, NodePart other)
     {
         _outbox.Add(part, actor);
@@ -213,11 +213,14 @@ internal sealed class NodeParts
         foreach (var link in _links.Select(contact => _links.Find(contact.Id)).OfType<ILink>())
             _outbox.Signal(Describe(_announced[link.Remote.Id] = link), part);
 
-        // The new part must not reach the other one before that knows where to answer.
+        // The other part must know the new part's actor before it receives a request from there.
         _outbox.Flush();
     }
 
-    /// <summary>A peer without topics still has to say whether it has a log file or older neighbours, so a greeting starts them.</summary>
+    /// <summary>
+    /// The first packet starts the topics: even a peer that uses none must report whether it has a log file or neighbours of earlier
+    /// releases.
+    /// </summary>
     private void OnPacket(PeerId from, SessionPacket packet)
     {
         if (Topics is null && TopicsHandle.IsPrivate(_blueprint.Self, _blueprint.Settings))

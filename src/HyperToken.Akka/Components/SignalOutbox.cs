@@ -4,7 +4,7 @@ using HyperToken.Overlay.Wiring;
 
 namespace HyperToken.Components;
 
-/// <summary>Gathers the signals of one actor for the other parts of its node, and sends each part one message for all of them.</summary>
+/// <summary>Buffers the signals of one actor for the other parts of its node, and sends each part one batch.</summary>
 internal sealed class SignalOutbox : INodeOutput
 {
     private readonly List<Addressee> _addressees = [];
@@ -46,7 +46,7 @@ internal sealed class SignalOutbox : INodeOutput
 /// <summary>Carries signals from one part of a node to another. It may come after its receiver has stopped.</summary>
 internal sealed record NodeMessages(List<NodeSignal> Signals) : IDeadLetterSuppression, INoSerializationVerificationNeeded
 {
-    /// <summary>Throws only after the last signal, so a crash costs one of them, as it would if each had come alone.</summary>
+    /// <summary>Throws only after the last signal, so an exception loses one signal and not the rest of the batch.</summary>
     public void HandleAll(Action<NodeSignal> handle)
     {
         List<Exception>? failures = null;

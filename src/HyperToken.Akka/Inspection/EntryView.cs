@@ -9,7 +9,7 @@ namespace HyperToken.Inspection;
 /// <param name="Id">The id of the contact.</param>
 /// <param name="Bucket">The bucket it is in, 0 to 255.</param>
 /// <param name="Failures">How often in a row it has not answered, 0 to 255. The peer avoids a contact that has failed.</param>
-/// <param name="SeenMs">How long ago the peer last heard from it, to a tenth of a second.</param>
+/// <param name="SeenMs">How long ago the peer last received a frame from it, to a tenth of a second.</param>
 public sealed record EntryView(string Id, int Bucket, int Failures, double SeenMs)
 {
     /// <summary>The address at which it accepts links; null for a peer of the same process.</summary>

@@ -5,7 +5,7 @@ using HyperToken.Storage;
 
 namespace HyperToken.Inspection;
 
-/// <summary>Looks at the things around a peer that run out or break: disks, descriptors, its certificate, its neighbours. Metrics and <c>status</c> share it.</summary>
+/// <summary>Checks a peer's disks, file descriptors, certificate and neighbours, for metrics and <c>status</c>.</summary>
 internal sealed record HostState(HyperTokenPeer Peer, PeerReport Report)
 {
     private const int MaxSilent = 16;
@@ -35,7 +35,7 @@ internal sealed record HostState(HyperTokenPeer Peer, PeerReport Report)
         return suspects.Concat(vanished.Select(gone => (gone.Id, gone.Silence))).DistinctBy(each => each.Id).OrderBy(each => each.Silence).Take(MaxSilent);
     }
 
-    /// <summary>Says what the operator should mend, and how.</summary>
+    /// <summary>Describes each problem that needs an operator, with its remedy.</summary>
     public IEnumerable<string> Troubles()
     {
         if (Report.Log.FileFailure is { } logFailure)
@@ -57,7 +57,7 @@ internal sealed record HostState(HyperTokenPeer Peer, PeerReport Report)
             yield return sentence;
     }
 
-    /// <summary>A certificate that lives for days only is in order until its last quarter.</summary>
+    /// <summary>A short-lived certificate causes no warning until the last quarter of its validity.</summary>
     internal static string? TroubleOf(CertificateDates certificate, DateTimeOffset now)
     {
         var left = certificate.NotAfter - now;

@@ -1,9 +1,9 @@
 namespace HyperToken.Inspection;
 
-/// <summary>A named question about a running process. Admin endpoints and command lines offer the same questions, each in its own form.</summary>
+/// <summary>A named query about a running process. Admin endpoints and command lines offer the same queries.</summary>
 public interface IInspectionQuery
 {
-    /// <summary>The name of the question: one word of lower-case letters.</summary>
+    /// <summary>The name of the query: one word of lower-case letters.</summary>
     string Name { get; }
 
     /// <summary>Describes the argument in upper case, in brackets if it is optional; null if there is none.</summary>
@@ -12,13 +12,13 @@ public interface IInspectionQuery
     /// <summary>Describes the answer, in one line.</summary>
     string Does { get; }
 
-    /// <summary>Whether the answer makes other peers work. Such questions may be asked less often.</summary>
+    /// <summary>Whether the query causes work on other peers. Such queries are rate-limited.</summary>
     bool AsksOthers => false;
 
-    /// <summary>Answers the question.</summary>
+    /// <summary>Runs the query.</summary>
     /// <param name="argument">The argument, trimmed; empty if there is none.</param>
     /// <param name="stop">Cancelled when nobody waits for the answer any more.</param>
     /// <returns>A record for System.Text.Json, which writes its names in camel case.</returns>
-    /// <exception cref="InspectionException">The argument makes no sense.</exception>
+    /// <exception cref="InspectionException">The argument is invalid.</exception>
     Task<object> AnswerAsync(string argument, CancellationToken stop);
 }

@@ -1,6 +1,6 @@
 namespace HyperToken.Inspection;
 
-/// <summary>Thrown when a question makes no sense. The message says why, and how to ask instead.</summary>
+/// <summary>Thrown when a query is invalid. The message says why, and how to correct it.</summary>
 public sealed class InspectionException : Exception
 {
     /// <summary>Describes the mistake.</summary>

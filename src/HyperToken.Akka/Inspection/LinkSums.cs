@@ -3,7 +3,7 @@ using HyperToken.Peers;
 
 namespace HyperToken.Inspection;
 
-/// <summary>Sums up what the links of one or more peers have carried, closed links included, and what waits for them now.</summary>
+/// <summary>The total traffic and queue lengths of the links of one or more peers, including closed links.</summary>
 /// <param name="FramesIn">Frames received.</param>
 /// <param name="FramesOut">Frames sent.</param>
 /// <param name="BytesIn">Bytes received.</param>

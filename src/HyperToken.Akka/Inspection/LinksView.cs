@@ -2,7 +2,7 @@ using HyperToken.Peers;
 
 namespace HyperToken.Inspection;
 
-/// <summary>Shows a peer's links, with what each has carried and dropped and what waits for it. This is the answer to <c>links</c>.</summary>
+/// <summary>Shows a peer's links with their traffic, drops and queues. This is the answer to <c>links</c>.</summary>
 /// <param name="Id">The id of the peer.</param>
 /// <param name="WaitingBroadcasts">Messages of the peer's own that wait to be published.</param>
 /// <param name="Dropped">Payload frames dropped so far, also by links that have closed.</param>

@@ -25,7 +25,7 @@ internal sealed record LogView(
 
     public IReadOnlyList<string> Troubles { get; init; } = [];
 
-    /// <summary>This and the next are the retention of the log file; null without one.</summary>
+    /// <summary>With <see cref="KeepBytes"/>, the retention of the log file; null without a file.</summary>
     public double? KeepForMs { get; init; }
 
     public long? KeepBytes { get; init; }

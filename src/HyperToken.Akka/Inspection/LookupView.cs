@@ -7,7 +7,7 @@ namespace HyperToken.Inspection;
 /// <param name="From">The id of the peer that searched.</param>
 /// <param name="Found">Whether a live peer with exactly that id answered, or its record was found.</param>
 /// <param name="Queries">Queries sent.</param>
-/// <param name="Rounds">How many answers followed one another at most.</param>
+/// <param name="Rounds">The length of the longest chain of consecutive queries.</param>
 /// <param name="Failures">Contacts that did not answer.</param>
 /// <param name="Exhausted">Whether the search used up its queries before it was finished.</param>
 /// <param name="Ms">How long the search took, in milliseconds.</param>

@@ -1,6 +1,6 @@
 namespace HyperToken.Inspection;
 
-/// <summary>Lets an admin endpoint answer questions about the whole network.</summary>
+/// <summary>The admin endpoint's query about the whole network.</summary>
 /// <param name="status">Asks the other peers.</param>
 public sealed class NetworkQuery(NetworkStatus status) : IInspectionQuery
 {

@@ -30,7 +30,7 @@ public sealed class NetworkStatus
     private const int MaxAskers = 8;
     private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(1);
 
-    /// <summary>Only an asker that has gone itself takes this long.</summary>
+    /// <summary>Expires only if a receiver of the goodbye is itself unreachable.</summary>
     private static readonly TimeSpan GoodbyeLimit = TimeSpan.FromMilliseconds(500);
 
     private readonly HyperTokenPeer _peer;
@@ -47,15 +47,17 @@ public sealed class NetworkStatus
     /// <summary>The name of this process.</summary>
     internal string Name { get; }
 
-    /// <summary>How long a question waits for the count of the peers that it has reached.</summary>
+    /// <summary>How long a status request waits for the count of the peers that it has reached.</summary>
     internal TimeSpan CountLimit { get; set; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>How long it then waits for their answers.</summary>
+    /// <summary>How long it then waits for their responses.</summary>
     internal TimeSpan AnswerLimit { get; set; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Starts to answer others, and lets this process ask them. It ends with the peer. A peer has one; further calls return it.</summary>
+    /// <summary>
+    /// Starts to exchange status requests with other peers, until the peer stops. Further calls return the same instance.
+    /// </summary>
     /// <param name="peer">The peer.</param>
-    /// <param name="name">A name for this process, by which people know it; by default that of the machine.</param>
+    /// <param name="name">A display name for this process; by default the machine's name.</param>
     public static async Task<NetworkStatus> StartAsync(HyperTokenPeer peer, string? name = null)
     {
         ArgumentNullException.ThrowIfNull(peer);
@@ -89,7 +91,7 @@ public sealed class NetworkStatus
     /// <summary>Notes a peer that now knows this one by its name. Only the actor calls it.</summary>
     internal void OnAsked(PeerId asker) => _askers = [asker, .. _askers.Where(other => other != asker).Take(MaxAskers - 1)];
 
-    /// <summary>Tells those who have asked that this peer leaves in order. Only its neighbours would hear that otherwise.</summary>
+    /// <summary>Notifies recent requesters of this peer's graceful shutdown. Otherwise only its neighbours would know.</summary>
     internal async Task SayGoodbyeAsync() =>
         await Task.WhenAll(_askers.Select(Task (asker) => _peer.SendAsync(asker, StatusQuestion.MessageType, NodeStatus.Goodbye)))
             .WaitAsync(GoodbyeLimit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -118,7 +120,7 @@ public sealed class NetworkStatus
             while (answers.Count < reach.Reached && Stopwatch.GetElapsedTime(counted) < AnswerLimit)
                 await arrived.WaitAsync(AnswerLimit - Stopwatch.GetElapsedTime(counted) is { Ticks: > 0 } rest ? rest : TimeSpan.Zero).ConfigureAwait(false);
 
-            // Answers may still arrive. The list and the missing peers must come from the same ones.
+            // Responses may still arrive. Take a snapshot, so that the list and the missing peers are consistent.
             var inTime = answers.ToArray();
             var nodes = inTime.Select(answer => answer.Value.View);
             var isSample = question.Share < 1;
@@ -141,7 +143,7 @@ public sealed class NetworkStatus
 
         void Add(StatusActor.Answer answer)
         {
-            // Anybody may answer, also those who were not asked. Twice as many as expected is more than chance can bring.
+            // Any peer can respond unasked, so limit the responses. Random sampling stays well below twice the expected number.
             if (answers.Count >= 2 * MaxAnswers)
                 return;
 

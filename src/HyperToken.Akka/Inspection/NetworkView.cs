@@ -6,17 +6,20 @@ namespace HyperToken.Inspection;
 
 /// <summary>Shows a network as one peer sees it. This is the answer to <c>network</c>.</summary>
 /// <param name="Id">The id of the peer that has asked the others.</param>
-/// <param name="Peers">The number of peers that the question reached, this one included.</param>
-/// <param name="IsWhole">Whether the question was passed on everywhere, nobody is missing, and this peer is not looking for its network.</param>
+/// <param name="Peers">The number of peers that the request reached, this one included.</param>
+/// <param name="IsWhole">Whether the request reached every subtree, no peer is missing, and this peer is not isolated.</param>
 /// <param name="IsSample">Whether only some peers were asked to answer, because the network is large.</param>
 /// <param name="Nodes">The answers, this peer's own first. Peers without a <see cref="NetworkStatus"/> do not answer.</param>
-/// <param name="Missing">Peers that answered or were lost as neighbours within the last ten minutes, and do not answer now: they have crashed or are cut off. Without those that have left in order, or that another has replaced. Empty in a sample.</param>
+/// <param name="Missing">
+/// Peers that responded or were lost as neighbours within the last ten minutes, and do not respond now: they have crashed or are cut off.
+/// Excludes peers that shut down gracefully or were replaced. Empty in a sample.
+/// </param>
 public sealed record NetworkView(string Id, long Peers, bool IsWhole, bool IsSample, IReadOnlyList<NodeView> Nodes, IReadOnlyList<MissingNode> Missing)
 {
     /// <summary>Why this peer is not in the network that it should join; null if it is, or was given none.</summary>
     public string? WhyAlone { get; init; }
 
-    /// <summary>Peers that have left in order within the last ten minutes, and were not replaced.</summary>
+    /// <summary>Peers that have shut down gracefully within the last ten minutes, and were not replaced.</summary>
     [JsonInclude]
     internal IReadOnlyList<MissingNode> Left { get; init; } = [];
 
@@ -50,7 +53,7 @@ public sealed record MissingNode(string Id, string Name, double Seconds);
 /// <param name="Dropped">Payloads that its links have lost.</param>
 /// <param name="BytesOut">Bytes that its links have sent.</param>
 /// <param name="MemoryMiB">The memory of its process.</param>
-/// <param name="Hops">Hops that the question made to reach it; 0 for the peer that has asked.</param>
+/// <param name="Hops">Hops that the request made to reach it; 0 for the requesting peer.</param>
 /// <param name="AnswerMs">Time until its answer arrived, in milliseconds.</param>
 /// <param name="Linked">The first 16 digits of the ids of peers to which it has links, up to 32.</param>
 public sealed record NodeView(
@@ -87,7 +90,7 @@ public sealed record NodeView(
     [JsonInclude]
     internal IReadOnlyList<UnattendedView> Unattended { get; init; } = [];
 
-    /// <summary>The number of all those.</summary>
+    /// <summary>The total number of unattended subscriptions and groups.</summary>
     [JsonInclude]
     internal int UnattendedCount { get; init; }
 
@@ -95,7 +98,7 @@ public sealed record NodeView(
     [JsonInclude]
     internal IReadOnlyDictionary<string, int> Encryption { get; init; } = new Dictionary<string, int>();
 
-    /// <summary>The numbers of its subscribers, for the topics and patterns with most.</summary>
+    /// <summary>Its subscriber counts, for the topics and patterns with the most subscribers.</summary>
     [JsonInclude]
     internal IReadOnlyDictionary<string, int> Topics { get; init; } = new Dictionary<string, int>();
 
@@ -103,7 +106,7 @@ public sealed record NodeView(
     [JsonInclude]
     internal int TopicCount { get; init; }
 
-    /// <summary>Its troubles, each with its remedy.</summary>
+    /// <summary>Its problems, each with a remedy.</summary>
     [JsonInclude]
     internal IReadOnlyList<string> Troubles { get; init; } = [];
 

@@ -5,8 +5,8 @@ using HyperToken.Overlay.Records;
 namespace HyperToken.Inspection;
 
 /// <summary>
-/// Answers questions about one running peer. Each call asks the peer once, and fails with a <see cref="PeerUnavailableException"/> or an
-/// <see cref="Akka.Actor.AskTimeoutException"/> if the peer does not answer. Any thread may use it.
+/// Answers queries about one running peer. Each call asks the peer once, and fails with a <see cref="PeerUnavailableException"/> or an
+/// <see cref="Akka.Actor.AskTimeoutException"/> if the peer does not respond. Any thread may use it.
 /// </summary>
 public sealed class PeerInspector
 {

@@ -2,10 +2,10 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Inspection;
 
-/// <summary>Lists the questions that every peer can answer.</summary>
+/// <summary>Lists the queries that every peer can answer.</summary>
 public static class PeerQueries
 {
-    /// <summary>Returns the questions about one peer.</summary>
+    /// <summary>Returns the queries about one peer.</summary>
     public static IReadOnlyList<IInspectionQuery> Of(HyperTokenPeer peer)
     {
         var inspector = new PeerInspector(peer);

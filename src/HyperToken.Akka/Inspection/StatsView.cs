@@ -4,13 +4,13 @@ using HyperToken.Peers;
 
 namespace HyperToken.Inspection;
 
-/// <summary>Shows what a peer has counted, and what its process uses. This is the answer to <c>stats</c>.</summary>
+/// <summary>Shows a peer's counters and the resource use of its process. This is the answer to <c>stats</c>.</summary>
 /// <param name="Id">The id of the peer.</param>
 /// <param name="Connections">Its open links.</param>
 /// <param name="Contacts">Contacts in its table.</param>
-/// <param name="Counters">What it has counted since it started or last crashed: the counters of <see cref="Overlay.Peer.PeerCounters"/> by name.</param>
-/// <param name="Links">What its links have carried.</param>
-/// <param name="FrameErrors">Frames that the peer could not understand.</param>
+/// <param name="Counters">Its <see cref="Overlay.Peer.PeerCounters"/> by name, since it started or last crashed.</param>
+/// <param name="Links">The traffic of its links.</param>
+/// <param name="FrameErrors">Frames that the peer has rejected.</param>
 /// <param name="FrameErrorsByKind">The same by kind, without kinds that have not occurred.</param>
 /// <param name="UptimeMs">How long ago the peer was started, in milliseconds.</param>
 /// <param name="MemoryMiB">The working set of the process.</param>

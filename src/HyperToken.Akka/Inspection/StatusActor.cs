@@ -6,7 +6,7 @@ using HyperToken.Peers;
 
 namespace HyperToken.Inspection;
 
-/// <summary>Answers other peers that ask how this one is, and collects what they answer to this one. It stops with its peer.</summary>
+/// <summary>Responds to other peers' status requests, and collects the responses to this peer's. It stops with its peer.</summary>
 internal sealed class StatusActor : UntypedActor
 {
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -17,8 +17,8 @@ internal sealed class StatusActor : UntypedActor
     private int _answering;
 
     /// <param name="peer">The peer.</param>
-    /// <param name="describe">Says how the peer is.</param>
-    /// <param name="note">Is called when neighbours come and go, and with the goodbyes of other peers.</param>
+    /// <param name="describe">Returns the peer's status.</param>
+    /// <param name="note">Called when neighbours connect or disconnect, and with the goodbyes of other peers.</param>
     public StatusActor(HyperTokenPeer peer, Func<Task<NodeStatus>> describe, Action<IPeerEvent> note) => (_peer, _describe, _note) = (peer, describe, note);
 
     protected override void PreStart() => Context.Watch(_peer.Actor);
@@ -61,7 +61,7 @@ internal sealed class StatusActor : UntypedActor
                 Context.Stop(Self);
                 break;
             case IPeerEvent:
-                // The peer tells its companions everything. This event is no question or answer.
+                // Companions receive all events, including those that do not concern the status.
                 break;
             default:
                 Unhandled(message);
@@ -80,20 +80,19 @@ internal sealed class StatusActor : UntypedActor
         });
     }
 
-    /// <remarks>If this fails, this peer is about to stop, or the other one is gone. The other one waits for a limited time anyway.</remarks>
+    /// <remarks>A failure needs no retry: one of the two peers is stopping, and the requester has a time-out.</remarks>
     private async Task AnswerAsync(StatusQuestion question, PeerId from, int hops)
     {
         var status = await _describe().ConfigureAwait(false) with { Hops = hops };
         await _peer.SendAsync(from, StatusQuestion.MessageType, status.ToPayload(question.Number)).ConfigureAwait(false);
     }
 
-    /// <summary>Pass on the answers to a question.</summary>
+    /// <summary>Registers a callback for the responses to a request.</summary>
     internal sealed record Listen(ulong Question, Action<Answer> OnAnswer) : IInternalMessage;
 
-    /// <summary>Nobody waits for the answers to this question any more.</summary>
+    /// <summary>Removes the callback for a request.</summary>
     internal sealed record Forget(ulong Question) : IInternalMessage;
 
-    /// <summary>The answer of a peer.</summary>
     internal sealed record Answer(PeerId From, NodeStatus Status);
 
     private sealed class Answered : IInternalMessage

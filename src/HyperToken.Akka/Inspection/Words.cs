@@ -4,7 +4,7 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Inspection;
 
-/// <summary>Writes the values of a report as the words and numbers of an answer.</summary>
+/// <summary>Formats the values of a report for a view.</summary>
 internal static class Words
 {
     /// <summary>Returns the name of a value in camel case, like the fields of an answer.</summary>

@@ -9,15 +9,14 @@ namespace HyperToken.Peers;
 public sealed record BroadcastProgress(int Bytes, int Length);
 
 /// <summary>
-/// Reports to the application how far one of its broadcasts is, away from the peer's own actor. A slow application hears less often, but always
-/// of the end.
+/// Reports a broadcast's progress to the application, outside the peer's actor. A slow application skips reports, but never the last.
 /// </summary>
 internal sealed class ProgressReports(IProgress<BroadcastProgress> progress, ILoggingAdapter log)
 {
     private readonly Channel<BroadcastProgress> _latest = Channel.CreateBounded<BroadcastProgress>(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest, SingleReader = true });
 
-    /// <summary>Notes how far the broadcast is. Any thread may call it.</summary>
+    /// <summary>Replaces the pending report. Any thread may call it.</summary>
     public void Add(BroadcastProgress latest)
     {
         _latest.Writer.TryWrite(latest);

@@ -8,17 +8,17 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Peers;
 
 /// <summary>
-/// Carries out what a component in a child of the peer's actor wants. The peer's actor knows the wiring and gets everything that has
-/// no shorter way.
+/// The output of a component that runs in a child of the peer's actor. Frames and signals go through the peer's actor, unless
+/// <see cref="Links"/> or <see cref="Table"/> offers a direct route.
 /// </summary>
 /// <param name="parent">The peer's actor.</param>
 /// <param name="self">The child.</param>
-/// <param name="memory">What outlives the peer's actors.</param>
+/// <param name="memory">The state that outlives the peer's actors.</param>
 internal sealed class ChildOutput(IActorRef parent, IActorRef self, PeerMemory memory) : IPeerOutput
 {
     /// <summary>
-    /// The peer's open links. With them, frames pass one mailbox less. Only for children whose frames may overtake others of the
-    /// peer: questions about contacts and their answers.
+    /// The peer's open links, to bypass the peer's mailbox. Set it only if the child's frames may overtake the peer's other frames, as
+    /// Kademlia's requests and responses may.
     /// </summary>
     public LinkBook? Links { get; init; }
 
@@ -35,7 +35,7 @@ internal sealed class ChildOutput(IActorRef parent, IActorRef self, PeerMemory m
 
     public void Signal(PeerSignal signal)
     {
-        // At once: a component that crashes before its peer has read the news begins with this.
+        // Save the state here: the child may restart from it before the peer's actor has handled the signal.
         switch (signal)
         {
             case SnapshotPublished published:

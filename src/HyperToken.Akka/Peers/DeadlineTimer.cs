@@ -4,8 +4,8 @@ using HyperToken.Overlay;
 namespace HyperToken.Peers;
 
 /// <summary>
-/// The one timer of an actor that hosts a component: fires a <see cref="Tick"/> at the component's next deadline. A later deadline
-/// does not move it; it then fires once for nothing, which is cheaper than a new timer at every change.
+/// Sends a <see cref="Tick"/> to an actor at its component's next deadline. A later deadline does not reschedule the timer: one spurious
+/// tick is cheaper than a new timer at every change.
 /// </summary>
 internal sealed class DeadlineTimer
 {

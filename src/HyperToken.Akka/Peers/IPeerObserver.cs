@@ -4,8 +4,8 @@ using HyperToken.Overlay.Wire;
 namespace HyperToken.Peers;
 
 /// <summary>
-/// Sees what a peer does as it does it: for measuring, never for deciding. Called on the peer's actor, so it must be quick and
-/// must not block; calls for different peers come at the same time. A frame with several messages is reported once for each.
+/// Observes a peer's broadcasts, for measurement only. It is called on the peer's actor, so it must be quick and must not block. Different
+/// peers call it concurrently. A frame with several messages is reported once for each.
 /// </summary>
 public interface IPeerObserver
 {
@@ -14,13 +14,13 @@ public interface IPeerObserver
     /// <param name="hops">How many hops it made, 1 or more.</param>
     void Delivered(EnvelopeBody body, int hops);
 
-    /// <summary>A broadcast frame was handed to a link. All frames a receipt causes are reported before that receipt.</summary>
+    /// <summary>A broadcast frame was handed to a link. Forwarded frames are reported before the received frame that caused them.</summary>
     void PayloadSent(MessageId id);
 
     /// <summary>A broadcast frame was received.</summary>
     void PayloadReceived(MessageId id, bool duplicate);
 
-    /// <summary>A broadcast frame that was reported as sent could not be: nobody was there.</summary>
+    /// <summary>A broadcast frame that was reported as sent was lost, because its receiver was unreachable.</summary>
     void PayloadLost(MessageId id);
 }
 

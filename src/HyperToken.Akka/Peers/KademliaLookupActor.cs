@@ -4,7 +4,7 @@ using HyperToken.Overlay.Peer;
 
 namespace HyperToken.Peers;
 
-/// <summary>One lookup from its first query to its result; then it stops. If it crashes, it stops, and its peer counts the lookup as failed.</summary>
+/// <summary>Runs one lookup and then stops. After a crash it stops too, and its peer counts the lookup as failed.</summary>
 internal sealed class KademliaLookupActor : UntypedActor, IWithTimers
 {
     private readonly PeerBlueprint _blueprint;

@@ -9,13 +9,10 @@ internal sealed class LookupActors
 {
     private readonly Dictionary<uint, (IActorRef Actor, LookupRequested Request)> _running = [];
 
-    /// <summary>The number of running lookups.</summary>
     public int Count => _running.Count;
 
-    /// <summary>Adds the actor that was started for a lookup.</summary>
     public void Add(LookupRequested request, IActorRef actor) => _running.Add(request.Number, (actor, request));
 
-    /// <summary>Forgets a lookup that has ended.</summary>
     public void Remove(uint number) => _running.Remove(number);
 
     /// <summary>Whether this actor runs the lookup with this number.</summary>
@@ -33,7 +30,9 @@ internal sealed class LookupActors
         return null;
     }
 
-    /// <summary>Passes an answer on to its lookup, and any other signal to all. Returns false for an answer to a lookup that has ended.</summary>
+    /// <summary>
+    /// Forwards a response to its lookup, and any other signal to all lookups. Returns false if the response's lookup has ended.
+    /// </summary>
     public bool TryTell(PeerSignal signal)
     {
         if (signal is not QueryAnswered answer)

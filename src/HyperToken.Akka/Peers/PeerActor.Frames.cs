@@ -69,7 +69,7 @@ internal sealed partial class PeerActor
             _application.Deliver(body, hops);
     }
 
-    /// <summary>How the sender of a frame is to be known from now on, where the frame says so.</summary>
+    /// <summary>Returns the sender's updated contact record, if the frame has one.</summary>
     private static Contact? ContactIn(Frame? frame) => frame switch
     {
         HelloFrame hello => hello.Contact,

@@ -13,7 +13,7 @@ internal sealed partial class PeerActor
     private const int MaxChildRestarts = 10;
     private static readonly TimeSpan ChildRestartWindow = TimeSpan.FromSeconds(10);
 
-    /// <summary>A child that crashes starts anew; one that keeps crashing stops, and makes this peer restart.</summary>
+    /// <summary>Restarts a child that crashes. A child that keeps crashing stops, which restarts this peer.</summary>
     protected override SupervisorStrategy SupervisorStrategy() =>
         new OneForOneStrategy(MaxChildRestarts, ChildRestartWindow, static _ => Directive.Restart);
 
@@ -42,7 +42,7 @@ internal sealed partial class PeerActor
         base.PreRestart(reason, message);
     }
 
-    /// <summary>Begins with what is remembered, ahead of all that waits in the mailbox, and joins again: its links are closed.</summary>
+    /// <summary>Restores the saved state before any message is handled, and rejoins, because the crash has closed all links.</summary>
     protected override void PostRestart(Exception reason)
     {
         base.PostRestart(reason);
@@ -59,7 +59,7 @@ internal sealed partial class PeerActor
         _timer.Arm(_peer.NextDeadline);
     }
 
-    /// <summary>A restart keeps the id; the end gives it back.</summary>
+    /// <summary>Releases the peer's id, unless the actor restarts.</summary>
     protected override void PostStop()
     {
         if (_isRestarting)
@@ -77,11 +77,10 @@ internal sealed partial class PeerActor
         _blueprint.Memory.Stop();
     }
 
-    /// <summary>By type and arguments: an expression would be interpreted anew for every lookup.</summary>
+    /// <summary>Avoids the overload that takes an expression, which would be interpreted again for every lookup.</summary>
     private static Props PropsOf<TActor>(params object[] arguments)
         where TActor : ActorBase => Akka.Actor.Props.Create<TActor>(arguments).WithDeploy(Deploy.Local).WithDispatcher(HyperTokenSettings.Dispatcher);
 
-    /// <summary>From now on the peer has a role, whatever it has done before.</summary>
     private void StartRole()
     {
         _role = Context.Watch(Context.ActorOf(PropsOf<SupernodeRoleActor>(_blueprint, _book), "supernode-role"));

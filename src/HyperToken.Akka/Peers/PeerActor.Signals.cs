@@ -13,7 +13,7 @@ internal sealed partial class PeerActor
 {
     public void Signal(PeerSignal signal)
     {
-        // A part goes ahead of the message that it completes, which is delivered at once.
+        // Do not queue a part: it must precede the message that it completes, which is delivered at once.
         if (signal is PartReceived part)
             _application.Handle(part);
         else
@@ -67,7 +67,7 @@ internal sealed partial class PeerActor
                 _log.Debug("Peer {0} has joined; contacts: {1}", _peer.Self.Id.ShortId, joined.Contacts);
                 break;
             case SelfChanged changed:
-                // At once: what this peer sends from now on comes from who it is now.
+                // Update the endpoint at once, so that the following frames are sent under the new contact record.
                 _endpoint.SelfChanged(changed.Self);
                 break;
             case SendFailed { Frame: BroadcastFrame lost }:
@@ -101,7 +101,10 @@ internal sealed partial class PeerActor
         _application.Handle(signal);
     }
 
-    /// <summary>Whether a child sent the signal before this actor crashed. A new lookup has the number of an old one: it must not get its result.</summary>
+    /// <summary>
+    /// Whether a child sent the signal before the peer's actor restarted. Lookup numbers are reused after a restart, and a new lookup must
+    /// not get an old result.
+    /// </summary>
     private bool IsFromAnEarlierLife(PeerSignal signal) => signal switch
     {
         LookupCompleted completed => !_lookups.IsRunBy(completed.Number, Sender),

@@ -173,14 +173,14 @@ internal sealed partial class PeerActor : UntypedActor, IWithTimers, IPeerOutput
             return;
         }
 
-        // The topics hear of an admitted message at once, so a new subscriber gets it either that way or among the recalled ones.
+        // The topics are notified of an admitted message at once, so a new subscriber gets it either live or among the recent ones.
         if (signal is RecallBroadcasts)
             _publisher.TakeLastAdmitted();
 
         Parts.Handle(signal, ActorRefs.Nobody, _now, this);
     }
 
-    /// <summary>Hands subscribers what this turn has brought, and lets the publisher make its next pack.</summary>
+    /// <summary>Flushes this turn's messages to the subscribers, and lets the publisher make its next pack.</summary>
     private void EndTurn()
     {
         PassOnSignals();
@@ -202,21 +202,21 @@ internal sealed partial class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     /// <summary>Bytes that came over a link.</summary>
     internal sealed record FrameArrived(ILink Link, EncodedFrame Bytes) : IInternalMessage;
 
-    /// <summary>The frames that one read of a byte stream has brought.</summary>
+    /// <summary>The frames from one read of a byte stream.</summary>
     internal sealed record FramesArrived(ILink Link, EncodedFrame[] Frames) : IInternalMessage;
 
     /// <summary>The stream of packs found the link for a frame closed.</summary>
     internal sealed record SendAgain(Contact To, Frame Frame) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
-    /// <summary>What came over a byte stream is no frame, or not the one that has to come first.</summary>
+    /// <summary>A byte stream has delivered a malformed frame, or the wrong first frame.</summary>
     internal sealed record FrameRefused(ILink Link, FrameError Error) : IInternalMessage;
 
-    /// <summary>A component of this peer wants a frame sent.</summary>
+    /// <summary>A child's request to send a frame.</summary>
     internal sealed record SendFrame(Contact To, Frame Frame) : IInternalMessage;
 
     /// <summary>A link is open, and its other side is known. This arrives ahead of the link's frames.</summary>
     internal sealed record LinkUp(ILink Link) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
-    /// <summary>A link has closed. Frames that were under way may still follow.</summary>
+    /// <summary>A link has closed. Frames that were in flight may still follow.</summary>
     internal sealed record LinkDown(ILink Link, LinkCloseReason Reason) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 }

@@ -7,7 +7,7 @@ using HyperToken.Publishing;
 
 namespace HyperToken.Peers;
 
-/// <summary>The application as its peer's actor sees it: what it asks, and who waits for which answer.</summary>
+/// <summary>Handles the application's requests inside the peer's actor, and tracks the callers that await a response.</summary>
 internal sealed class PeerApplication
 {
     private readonly PeerComponent _peer;
@@ -29,7 +29,7 @@ internal sealed class PeerApplication
         _memory = memory;
     }
 
-    /// <summary>Passes a request to the peer and answers it, now or when its outcome is known; false when it is no request.</summary>
+    /// <summary>Starts a request, and responds when its outcome is known. Returns false if the message is not a request.</summary>
     public bool TryAnswer(object request, IActorRef caller, Instant now, IPeerOutput output)
     {
         try
@@ -43,7 +43,7 @@ internal sealed class PeerApplication
         }
         catch (Exception crash)
         {
-            // It may not be among those that FailAll tells yet.
+            // The caller may not be registered yet, so FailAll would miss it.
             caller.Tell(Failure(crash));
             throw;
         }
@@ -55,7 +55,7 @@ internal sealed class PeerApplication
             Answer(_reports, report());
     }
 
-    /// <summary>The table has crashed, and with it perhaps the answer that reports wait for.</summary>
+    /// <summary>Repeats the request that pending reports wait for, because the routing table has crashed and may have lost it.</summary>
     public void AskAgain(IPeerOutput output)
     {
         if (_reports.Count > 0)
@@ -137,7 +137,7 @@ internal sealed class PeerApplication
         }
     }
 
-    /// <summary>Nobody waits for an answer that cannot come any more.</summary>
+    /// <summary>Fails all pending requests after a crash.</summary>
     public void FailAll(Exception reason)
     {
         foreach (var caller in _lookups.Values.Concat(_locates.Values).Concat(_claims.Values).Concat(_sends.Values).Concat(_joins).Concat(_maintenance).Concat(_reports))
@@ -154,10 +154,10 @@ internal sealed class PeerApplication
         _reports.Clear();
     }
 
-    /// <summary>The peer has stopped for good. Whoever waits for an answer notices that by itself.</summary>
+    /// <summary>Called when the peer has stopped permanently. <see cref="PeerMemory.Stopped"/> cancels the pending requests.</summary>
     public void Stop() => _arriving.FailAll("The peer has stopped.");
 
-    /// <summary>What a caller is told when the peer crashes before it can answer.</summary>
+    /// <summary>The response to a request that a crash has interrupted.</summary>
     public static Status.Failure Failure(Exception reason) =>
         new(new PeerUnavailableException($"The peer crashed: {reason.Message}", reason));
 
@@ -208,7 +208,7 @@ internal sealed class PeerApplication
                 caller.Tell(PeerRequests.Done.Instance);
                 return true;
             case PeerRequests.Inspect:
-                // What the table has been told so far is to be in the report.
+                // The report must reflect all signals that were sent to the table so far.
                 _reports.Add(caller);
                 output.Signal(new SettleTable(SettlePurpose.Report));
                 return true;

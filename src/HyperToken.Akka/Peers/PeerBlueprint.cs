@@ -6,7 +6,7 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Peers;
 
-/// <summary>What the actors of one peer are made from, and what of it survives their restarts.</summary>
+/// <summary>The constructor arguments of a peer's actors, including the state that survives their restarts.</summary>
 internal sealed record PeerBlueprint(
     Contact Self,
     KeyPair? Keys,
@@ -19,7 +19,7 @@ internal sealed record PeerBlueprint(
     IMaterializer Materializer,
     PeerMemory Memory)
 {
-    /// <summary>Keeps the peer's claims over a restart of the process; null if nothing does.</summary>
+    /// <summary>Persists the peer's claims across restarts of the process; null if they are not persisted.</summary>
     public IActorRef? ClaimFile { get; init; }
 
     /// <summary>Returns the name of the peer's region, if the actor system's configuration has it. Settings keep only its hash.</summary>

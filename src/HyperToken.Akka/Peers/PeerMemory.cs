@@ -15,8 +15,8 @@ using HyperToken.Topics;
 namespace HyperToken.Peers;
 
 /// <summary>
-/// What of a peer outlives its actors: a restarted table begins with the last snapshot; a restarted peer with its seeds, its
-/// subscribers, the messages it has seen, and a new incarnation; a restarted role with its leaves, or its supernodes.
+/// The state that outlives a peer's actors. The routing table restarts from its last snapshot, and the role from its leaves or supernodes.
+/// The peer restarts with its bootstrap peers, its subscribers, the messages it has seen, and a new incarnation.
 /// </summary>
 internal sealed class PeerMemory
 {
@@ -47,13 +47,13 @@ internal sealed class PeerMemory
         Parts = parts;
     }
 
-    /// <summary>For what has to grow over restarts of the process: microseconds, so that it does not get there by counting.</summary>
+    /// <summary>A start value for counters that must increase across process restarts. No counter outruns the microseconds.</summary>
     public static ulong NextByClock => (ulong)(DateTimeOffset.UtcNow.Ticks / TimeSpan.TicksPerMicrosecond);
 
     /// <summary>Proves the peer's id on its connections; null if it has no key.</summary>
     public PeerAuthentication? Authentication { get; init; }
 
-    /// <summary>How the peer was last known to others.</summary>
+    /// <summary>The peer's latest contact record.</summary>
     public Contact Self
     {
         get => _self;
@@ -81,7 +81,7 @@ internal sealed class PeerMemory
         set => _isAutomatic = value;
     }
 
-    /// <summary>What the role was last worth.</summary>
+    /// <summary>The latest score and estimate of the network's size.</summary>
     public RoleFigures? Figures
     {
         get => _figures;
@@ -95,14 +95,14 @@ internal sealed class PeerMemory
         set => _table = value;
     }
 
-    /// <summary>The contacts the peer joined by, or null before it joined.</summary>
+    /// <summary>The bootstrap peers, or null before the peer has joined.</summary>
     public IReadOnlyList<Contact>? Seeds
     {
         get => _seeds;
         set => _seeds = value;
     }
 
-    /// <summary>The messages for this peer seen, so that none is delivered again after a restart. For the peer's actor alone.</summary>
+    /// <summary>The direct messages seen, so that none is delivered again after a restart. For the peer's actor alone.</summary>
     public SeenCache Seen { get; }
 
     /// <summary>The broadcasts seen, and those kept to be sent again. For the peer's actor alone.</summary>
@@ -111,41 +111,40 @@ internal sealed class PeerMemory
     /// <summary>The claims with which the peer starts: from a file, or from before a crash. For the peer's actor alone once it runs.</summary>
     public IReadOnlyCollection<Claim> Claims { get; set; } = [];
 
-    /// <summary>Who is told of events. For the peer's actor alone.</summary>
+    /// <summary>For the peer's actor alone.</summary>
     public Subscribers Subscribers { get; } = new();
 
     /// <summary>The messages that wait to be broadcast.</summary>
     public PublishQueue Publications { get; }
 
-    /// <summary>The way to the peer's log and its topics. For the peer's actor alone.</summary>
+    /// <summary>The connection to the peer's log and topics. For the peer's actor alone.</summary>
     public NodeParts Parts { get; }
 
-    /// <summary>The application's way to the topics, or null until they have started.</summary>
+    /// <summary>Null until the topics have started.</summary>
     public TopicsHandle? Topics
     {
         get => _topics;
         set => _topics = value;
     }
 
-    /// <summary>Cancelled once the peer has stopped for good: nobody has to wait for its answers any more.</summary>
+    /// <summary>Cancelled when the peer has stopped permanently, which ends all pending requests.</summary>
     public CancellationToken Stopped => _stopped.Token;
 
     /// <summary>When the peer started for the first time. For the peer's actor alone.</summary>
     public Instant Started { get; private set; } = Instant.Never;
 
-    /// <summary>The peer starts; only the first time counts.</summary>
+    /// <summary>Records a start or restart. <see cref="Started"/> keeps the first.</summary>
     public void StartedAt(Instant now)
     {
         Started = Instant.Min(Started, now);
         Messages.Begin(now);
     }
 
-    /// <summary>Higher than every one before, also before a restart of the process, so that message sequences may begin anew.</summary>
+    /// <summary>Returns a number that increases even across process restarts, so that sequence numbers can start again.</summary>
     public ulong NextIncarnation() => Interlocked.Increment(ref _incarnation);
 
-    /// <summary>Which life of the peer's role begins, from 1: no two draw the same by chance.</summary>
+    /// <summary>Counts the starts of the role's actor from 1, so that each gets a different random seed.</summary>
     public ulong NextRoleLife() => Interlocked.Increment(ref _roleLives);
 
-    /// <summary>The peer has stopped for good.</summary>
     public void Stop() => _stopped.Cancel();
 }

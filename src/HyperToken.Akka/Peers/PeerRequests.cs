@@ -6,7 +6,7 @@ using HyperToken.Overlay.Strategy;
 
 namespace HyperToken.Peers;
 
-/// <summary>What the application asks of a peer's actor. Answers: see each.</summary>
+/// <summary>The application's requests to a peer's actor.</summary>
 internal static class PeerRequests
 {
     /// <summary>Answered with <see cref="Done"/> when the peer can be reached.</summary>
@@ -24,7 +24,7 @@ internal static class PeerRequests
         public static readonly Maintain Instance = new();
     }
 
-    /// <summary>Gives the send buffer to the links now. Not answered.</summary>
+    /// <summary>Flushes the send buffer to the links. It has no response.</summary>
     internal sealed record SendPack : IDeadLetterSuppression, INoSerializationVerificationNeeded
     {
         public static readonly SendPack Instance = new();
@@ -60,17 +60,20 @@ internal static class PeerRequests
         public static readonly Inspect Instance = new();
     }
 
-    /// <summary>Answered with <see cref="Done"/> once in force.</summary>
+    /// <summary>Answered with <see cref="Done"/>.</summary>
     internal sealed record Subscribe(IActorRef Subscriber, Interest Interest = default) : IInternalMessage;
 
-    /// <summary>Answered with <see cref="Done"/> once in force.</summary>
+    /// <summary>Answered with <see cref="Done"/>.</summary>
     internal sealed record Unsubscribe(IActorRef Subscriber) : IInternalMessage;
 
-    /// <summary>Says goodbye to every link, once the own last messages are acknowledged; answered with <see cref="Done"/> when that has been sent. Stopping is for the caller.</summary>
+    /// <summary>
+    /// Sends a goodbye over every link once the peer's last messages are acknowledged, and is then answered with <see cref="Done"/>. The
+    /// caller must stop the actor.
+    /// </summary>
     /// <param name="Wait">The longest wait for the acknowledgements.</param>
     internal sealed record Leave(TimeSpan Wait) : IInternalMessage;
 
-    /// <summary>A request is in force.</summary>
+    /// <summary>A request has taken effect.</summary>
     internal sealed record Done : IInternalMessage
     {
         public static readonly Done Instance = new();

@@ -3,15 +3,15 @@ using HyperToken.Overlay.Kademlia;
 
 namespace HyperToken.Peers;
 
-/// <summary>Through whom a peer that crashed enters the network again.</summary>
+/// <summary>The contacts through which a peer rejoins its network after a crash.</summary>
 /// <param name="Contacts">The contacts; null when it had not joined.</param>
 internal sealed record RejoinContacts(IReadOnlyList<Contact>? Contacts)
 {
     private const int MaxSupernodes = 3;
 
     /// <summary>
-    /// The contacts it had joined through; without any, those of its table. With a role it begins as a leaf, which has no table: then the
-    /// supernodes it knew come first, and the table is forgotten.
+    /// Returns the bootstrap peers, or the closest contacts if there are none. A peer with a role restarts as a leaf, which has no routing
+    /// table. In that case this method clears the saved role and table, and puts the known supernodes first.
     /// </summary>
     public static RejoinContacts Of(PeerMemory memory)
     {

@@ -3,7 +3,7 @@ using HyperToken.Overlay.Peer;
 namespace HyperToken.Peers;
 
 /// <summary>
-/// Carries a signal from one actor of a peer to another. Signals belong to the protocol, which does not know Akka.NET, so they cannot say
-/// themselves that they never leave the process and need not be serialized.
+/// Carries a signal between the actors of a peer. The protocol does not reference Akka.NET, so signals cannot implement the marker
+/// interface that exempts them from serialization.
 /// </summary>
 internal sealed record SignalMessage(PeerSignal Signal) : IInternalMessage;

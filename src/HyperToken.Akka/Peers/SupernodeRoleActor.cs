@@ -10,7 +10,7 @@ namespace HyperToken.Peers;
 /// </summary>
 internal sealed class SupernodeRoleActor : UntypedActor, IWithTimers
 {
-    /// <summary>Sets the role's chance apart from the peer's.</summary>
+    /// <summary>Gives the role a different random seed from the peer.</summary>
     private const ulong RandomSalt = 0x526F_6C65_0000_0000;
 
     private readonly PeerBlueprint _blueprint;

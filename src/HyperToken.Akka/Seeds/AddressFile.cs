@@ -9,16 +9,16 @@ internal static class AddressFile
     /// <summary>How many addresses to read at most.</summary>
     public const int MaxAddresses = 1000;
 
-    /// <summary>How much to read at most: the file may be something else, and endless.</summary>
+    /// <summary>Limits the read, because a wrong path may name an endless file such as a device.</summary>
     private const int MaxBytes = 1 << 20;
 
     private const int MaxLineLength = 4096;
 
-    /// <summary>Reads the addresses. It skips lines that are none, and what follows a # at the beginning of a line or after a space.</summary>
+    /// <summary>Reads the addresses. Skips invalid lines, and comments: a # at the start of a line or after a space.</summary>
     /// <exception cref="IOException">The file does not exist or cannot be read.</exception>
     public static Task<AddressList> ReadAsync(string path, CancellationToken stop) => Task.Run(() => Read(path), stop);
 
-    /// <summary>Replaces the file in one step where that is possible, so that neither a reader nor a crash finds half of it.</summary>
+    /// <summary>Replaces the file atomically where possible, so that it is never seen half-written.</summary>
     /// <exception cref="IOException">The file cannot be written.</exception>
     public static async Task WriteAsync(string path, string heading, IEnumerable<string> addresses)
     {
@@ -29,7 +29,8 @@ internal static class AddressFile
         }
         catch (Exception refused) when (refused is IOException or UnauthorizedAccessException && !IsDiskFull(refused))
         {
-            // A file that is mounted by itself, or lies in a read-only folder, can only be overwritten. Cut it last, or a full disk would leave it empty.
+            // A bind-mounted file, or a file in a read-only folder, can only be overwritten. Truncate it last, or a full disk would leave
+            // it empty.
             using var file = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write);
             await RandomAccess.WriteAsync(file, content, fileOffset: 0).ConfigureAwait(false);
             RandomAccess.SetLength(file, content.Length);
@@ -97,9 +98,9 @@ internal static class AddressFile
 
 /// <summary>The content of a file of addresses.</summary>
 /// <param name="Addresses">The addresses, each once.</param>
-/// <param name="Warning">What in the file is not used, and why; null if everything is.</param>
+/// <param name="Warning">Which lines were skipped, and why; null if none was.</param>
 internal sealed record AddressList(IReadOnlyList<string> Addresses, string? Warning)
 {
-    /// <summary>Whether the file holds something else, and neither an address nor a comment at its beginning.</summary>
+    /// <summary>Whether the file has unrelated content: no address, and no comment at its beginning.</summary>
     public required bool IsOfOthers { get; init; }
 }

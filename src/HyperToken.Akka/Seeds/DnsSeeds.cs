@@ -3,7 +3,9 @@ using System.Net.Sockets;
 
 namespace HyperToken.Seeds;
 
-/// <summary>Names the peers behind a DNS name. It resolves the name every time, because peers come and go behind it, as in a Kubernetes service.</summary>
+/// <summary>
+/// Finds the peers behind a DNS name. It resolves the name every time, because the addresses change, as in a Kubernetes service.
+/// </summary>
 internal sealed class DnsSeeds(string name, int port, string path) : ISeedSource
 {
     public async Task<IReadOnlyList<string>> FindAsync(CancellationToken stop)

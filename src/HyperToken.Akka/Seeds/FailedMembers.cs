@@ -1,6 +1,6 @@
 namespace HyperToken.Seeds;
 
-/// <summary>Remembers the members of a cluster whose last dial has failed, to distinguish those that just start or stop from those in trouble.</summary>
+/// <summary>Tracks the cluster members whose last dial failed, to distinguish a starting or stopping member from a faulty one.</summary>
 internal sealed class FailedMembers
 {
     private readonly HashSet<string> _vacant = [];
@@ -9,7 +9,9 @@ internal sealed class FailedMembers
     /// <summary>Whether a member has answered that it runs no peer.</summary>
     public bool IsVacant(string address) => _vacant.Contains(address);
 
-    /// <summary>Notes a failure. Returns true if nobody has to hear of it: the member runs no peer, or fails for the first time and may be leaving.</summary>
+    /// <summary>
+    /// Records a failure. Returns true if it needs no warning: the member runs no peer, or fails for the first time and may be leaving.
+    /// </summary>
     public bool Excuse(string address, Exception failure)
     {
         var isRepeated = _failed.Contains(address);

@@ -1,7 +1,7 @@
 namespace HyperToken.Seeds;
 
 /// <summary>
-/// Names the members of a cluster. It answers from memory, so the peer asks it at every look. Members come and go every day, and the cluster reports those
-/// that fail, so the peer warns only of trouble that repeats.
+/// Lists the members of a cluster from memory, so the peer can poll it in every round. Membership changes are routine, and the cluster
+/// reports failures itself, so the peer warns only of repeated failures.
 /// </summary>
 internal interface IMemberSource : ISeedSource;

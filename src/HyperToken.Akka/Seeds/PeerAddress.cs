@@ -4,7 +4,7 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Seeds;
 
-/// <summary>Reads addresses of peers as people write them.</summary>
+/// <summary>Parses peer addresses from user input.</summary>
 internal static partial class PeerAddress
 {
     /// <summary>The path at which peers listen if the address has none.</summary>
@@ -27,10 +27,10 @@ internal static partial class PeerAddress
     }
 
     /// <summary>
-    /// Returns an address in the one form in which peers compare and send it: completed, with scheme and host in small letters, and a host beyond ASCII
-    /// as in DNS. A bare <c>host:port</c> means <c>ws://host:port/overlay</c>.
+    /// Returns an address in the canonical form in which peers compare and send it: with a path, with scheme and host in lower case, and an
+    /// international host in Punycode. A bare <c>host:port</c> means <c>ws://host:port/overlay</c>.
     /// </summary>
-    /// <returns>The address, or null if the text is none, or several.</returns>
+    /// <returns>The address, or null unless the text is exactly one address.</returns>
     public static string? Parse(string text)
     {
         var url = text.Contains("://", StringComparison.Ordinal) ? text : HasPort(text) ? $"ws://{text}" : "";
@@ -44,7 +44,7 @@ internal static partial class PeerAddress
     }
 
     /// <summary>Returns an address as <see cref="Parse"/> does, for callers that cannot go on without one.</summary>
-    /// <exception cref="ArgumentException">The text is no address.</exception>
+    /// <exception cref="ArgumentException">The text is not an address.</exception>
     public static string Require(string text, string parameter) =>
         Parse(text) ?? throw new ArgumentException($"'{text}' is no address of a peer; those look like ws://host:port/overlay.", parameter);
 

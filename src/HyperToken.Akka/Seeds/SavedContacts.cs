@@ -6,8 +6,8 @@ using HyperToken.Peers;
 namespace HyperToken.Seeds;
 
 /// <summary>
-/// Saves the addresses of the peers that a peer knows, so that it finds its network after a restart even if every bootstrap peer is gone. New
-/// contacts push out the oldest ones. A peer that loses everybody keeps the list it had.
+/// Saves the addresses of a peer's contacts, so that it finds its network after a restart even if every bootstrap peer is gone. New
+/// contacts evict the oldest. A peer that loses all contacts keeps its list.
 /// </summary>
 internal sealed class SavedContacts
 {
@@ -30,7 +30,7 @@ internal sealed class SavedContacts
     /// <summary>Says which lines of the file were not used, and why; null if all were.</summary>
     public string? Warning { get; private init; }
 
-    /// <summary>Reads the file if it exists, and creates it otherwise. Lines that are no addresses are skipped.</summary>
+    /// <summary>Reads the file if it exists, and creates it otherwise. Invalid lines are skipped.</summary>
     /// <exception cref="SeedException">The file cannot be read or created, or it holds something else that must not be overwritten.</exception>
     public static async Task<SavedContacts> OpenAsync(string path, CancellationToken stop)
     {
@@ -82,7 +82,7 @@ internal sealed class SavedContacts
         }
     }
 
-    /// <summary>Lists linked peers first, because they are most likely to be there.</summary>
+    /// <summary>Lists linked peers first, because they are most likely to be alive.</summary>
     private static IEnumerable<string> AddressesIn(PeerReport known) =>
         known.Links.Concat(known.Table.Closest(known.Self.Id, MaxContacts))
             .Where(contact => contact.Mode == ContactMode.Server && UrlDialler.Reaches(contact.Address))

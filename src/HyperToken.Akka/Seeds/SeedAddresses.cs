@@ -22,7 +22,7 @@ internal sealed class SeedAddresses(IReadOnlyList<ISeedSource> sources)
     /// <param name="isUrgent">Whether the peer knows nobody.</param>
     /// <param name="now">The time.</param>
     /// <param name="failed">Called with the reason when a source does not answer.</param>
-    /// <param name="warn">Called when a source answers, but not with everything that it was given.</param>
+    /// <param name="warn">Called when a source has skipped a part of its input.</param>
     /// <param name="stop">Ends the search early.</param>
     public async Task<IReadOnlyList<string>> FindAsync(bool isUrgent, Instant now, Action<string> failed, Action<string> warn, CancellationToken stop)
     {

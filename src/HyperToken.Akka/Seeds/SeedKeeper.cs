@@ -9,13 +9,12 @@ using HyperToken.Peers;
 namespace HyperToken.Seeds;
 
 /// <summary>
-/// Brings a peer into its network, and back whenever it has lost every other peer. It asks the sources for the addresses of bootstrap peers,
-/// connects to them and joins through them. If a bootstrap peer does not answer, the keeper tries again after longer and longer pauses. It also asks
-/// the sources again, so bootstrap peers may move.
+/// Joins a peer to its network, and rejoins whenever the peer has lost all contacts. The keeper gets the addresses of bootstrap peers from
+/// its sources, and retries unreachable ones with exponential back-off. It polls the sources, so bootstrap peers may move.
 /// </summary>
 /// <remarks>
-/// It goes on after the peer has joined. A bootstrap peer that restarts may be another peer than before, and know nobody. Then those who were given
-/// its address are the only ones who can bring it back, and two networks that were given the same address become one.
+/// The keeper keeps running after the peer has joined. A bootstrap peer may restart with a new id and no contacts, and only the peers that
+/// have its address can reconnect it. In the same way, two networks that share a bootstrap address merge.
 /// </remarks>
 public sealed class SeedKeeper : IAsyncDisposable
 {
@@ -26,25 +25,25 @@ public sealed class SeedKeeper : IAsyncDisposable
     private const int MaxSeeds = 8;
 
     /// <summary>
-    /// How many addresses to dial at once while none has answered. Dead machines often do not even refuse, and each would hold up the others until its
-    /// time is over.
+    /// The maximum of concurrent dials while none has succeeded. A dial to a dead machine often runs until its time-out, and must not delay
+    /// the others.
     /// </summary>
     private const int MaxDials = 32;
 
     private const int MaxAddresses = 4096;
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long to wait for the addresses being dialled before more are dialled beside them.</summary>
+    /// <summary>How long to wait for the dials in flight before starting more.</summary>
     private static readonly TimeSpan DialMoreAfter = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>So a bootstrap peer that comes back is found within half a minute.</summary>
+    /// <summary>Ensures that a restarted bootstrap peer is found within half a minute.</summary>
     private static readonly TimeSpan DialAtLeastEvery = TimeSpan.FromSeconds(16);
 
     private static readonly TimeSpan CheckAtLeastEvery = TimeSpan.FromMinutes(10);
     private readonly HyperTokenPeer _peer;
     private readonly ILoggingAdapter _log;
 
-    /// <summary>For the lines that repeat an event.</summary>
+    /// <summary>For log lines that duplicate an <see cref="ISeedEvent"/>.</summary>
     private readonly ILoggingAdapter _eventLog;
     private readonly SeedAddresses _addresses;
     private readonly SavedContacts? _saved;
@@ -88,12 +87,12 @@ public sealed class SeedKeeper : IAsyncDisposable
     }
 
     /// <summary>
-    /// Ends when the peer has joined, or when every bootstrap peer was tried once. In that case it has found nobody yet, and keeps trying. Fails with
+    /// Completes when the peer has joined, or when every bootstrap peer has failed once; the keeper then keeps retrying. Fails with
     /// <see cref="PeerUnavailableException"/> if the peer or the keeper stops first.
     /// </summary>
     public Task<JoinCompleted> Tried => _tried.Task;
 
-    /// <summary>Starts to look after a peer, until the keeper is disposed or the peer stops.</summary>
+    /// <summary>Starts to keep a peer connected, until the keeper is disposed or the peer stops.</summary>
     /// <param name="peer">The peer. It needs a key to dial others.</param>
     /// <param name="options">Where to find bootstrap peers.</param>
     /// <exception cref="SeedException">The file of saved contacts cannot be used.</exception>
@@ -105,7 +104,7 @@ public sealed class SeedKeeper : IAsyncDisposable
         return new SeedKeeper(peer, options, saved);
     }
 
-    /// <summary>Stops looking after the peer. The peer itself keeps running.</summary>
+    /// <summary>Stops the keeper. The peer itself keeps running.</summary>
     public async ValueTask DisposeAsync()
     {
         if (_isDisposed)
@@ -190,14 +189,14 @@ public sealed class SeedKeeper : IAsyncDisposable
         var why = $"{what} {_lastFailure}".TrimEnd();
         _peer.WhyAlone = isFirst && !_wasInNetwork && _saved is not { Addresses.Count: > 0 } ? null : why;
 
-        // Once ready, it stays so: if all others are gone, load balancers must not give up the last relay that runs.
+        // A ready peer stays ready: if all others are gone, load balancers must not drop the last running relay.
         if (_peer.Obstacle is not null)
             _peer.Obstacle = isFirst ? null : why;
     }
 
     /// <summary>
-    /// Has bootstrap peers dialled again that this peer no longer knows. Most of them are well: a large network has more peers than fit into a table.
-    /// So each is asked less and less often.
+    /// Forgets bootstrap peers that are neither contacts nor linked, so that they are dialled again. Most of them are healthy and just do
+    /// not fit into the routing table, so these checks back off.
     /// </summary>
     private void ForgetLostSeeds(PeerReport known)
     {
@@ -213,8 +212,8 @@ public sealed class SeedKeeper : IAsyncDisposable
     }
 
     /// <summary>
-    /// Joins through the first bootstrap peer that answers, and once more when the others have. As long as none answers, it goes on to the end of the
-    /// list: the only one that lives may be the last.
+    /// Joins through the first bootstrap peer that responds, and again when the other dials have completed. Until one responds, it tries
+    /// the whole list, because only the last address may be alive.
     /// </summary>
     private async Task JoinThroughAsync(IEnumerable<string> addresses)
     {
@@ -261,7 +260,7 @@ public sealed class SeedKeeper : IAsyncDisposable
             await JoinThroughAllAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Waits for the first of these to end. Returns null if that takes long.</summary>
+    /// <summary>Returns the first task that completes, or null after <see cref="DialMoreAfter"/>.</summary>
     private async Task<Task<TAnswer>?> FirstOfAsync<TAnswer>(IReadOnlyCollection<Task<TAnswer>> tasks)
     {
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(_stopping);
@@ -381,7 +380,7 @@ public sealed class SeedKeeper : IAsyncDisposable
 
     private void ReportFailure(string failure, TimeSpan retryAfter) => _report?.Invoke(new SeedFailed(failure, retryAfter) { HasJoined = _isInNetwork });
 
-    /// <summary>Warns of trouble with a file, which is read or written again and again.</summary>
+    /// <summary>Logs each problem with a file once, although the file is read or written repeatedly.</summary>
     private void WarnOnce(string message)
     {
         if (_fileWarnings.Count < MaxAddresses && _fileWarnings.Add(message))

@@ -15,6 +15,6 @@ public sealed record SeedOptions
     /// <summary>Called for every event, one at a time. It must not throw: that ends the search, and disposing the keeper throws it again.</summary>
     public Action<ISeedEvent>? Report { get; init; }
 
-    /// <summary>Whether the log leaves out what <see cref="Report"/> gets, because both end in one stream.</summary>
+    /// <summary>Whether events go only to <see cref="Report"/> and not to the log, because both write to the same stream.</summary>
     internal bool OnlyReports { get; init; }
 }

@@ -19,7 +19,7 @@ public static class SeedSource
     /// <c>dns://name:port</c> for every peer behind a name; or <c>file:PATH</c> for a file with one address a line.
     /// Spaces, commas or semicolons separate the addresses of several peers.
     /// </summary>
-    /// <param name="text">What the user wrote.</param>
+    /// <param name="text">The text to parse.</param>
     /// <param name="source">The source, if the text has one of these forms.</param>
     public static bool TryParse([NotNullWhen(true)] string? text, [NotNullWhen(true)] out ISeedSource? source)
     {

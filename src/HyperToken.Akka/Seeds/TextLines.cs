@@ -4,8 +4,8 @@ using HyperToken.UserInput;
 namespace HyperToken.Seeds;
 
 /// <summary>
-/// Reads text line by line as people save it: in UTF-8, or in UTF-16 with a byte-order mark, and with the line ends of any system. Of a line that is
-/// too long it returns the beginning at once and skips the rest, so a file without line ends does not fill the memory.
+/// Reads lines in UTF-8, or in UTF-16 with a byte-order mark, with any line endings. It truncates a line that is too long and returns it at
+/// once, so a file without line endings does not fill the memory.
 /// </summary>
 internal sealed class TextLines
 {
@@ -14,7 +14,7 @@ internal sealed class TextLines
     private readonly TextReader _source;
     private readonly int _maxLength;
 
-    /// <summary>One at a time, out of the reader's own buffer: for more it would wait, and a line from a pipe with it.</summary>
+    /// <summary>Holds one character. A larger read could block on a pipe, and delay a line that is already complete.</summary>
     private readonly char[] _read = new char[1];
     private readonly StringBuilder _line = new();
     private int _next;
@@ -75,7 +75,7 @@ internal sealed class TextLines
         return _line.Length > 0 ? Take() : null;
     }
 
-    /// <summary>Makes sure that there is something to look at. A line feed after a carriage return belongs to the line before.</summary>
+    /// <summary>Fills the buffer, skipping a line feed after a carriage return. Returns false at the end of the input.</summary>
     private bool Fill()
     {
         while (true)
@@ -99,7 +99,7 @@ internal sealed class TextLines
     {
         Number++;
 
-        // Files that were joined have such a mark in the middle.
+        // Concatenated files have byte-order marks in the middle.
         return _line.ToString().TrimStart(ByteOrderMark);
     }
 }

@@ -5,8 +5,8 @@ using HyperToken.Publishing;
 namespace HyperToken.Topics;
 
 /// <summary>
-/// The objects for selective topics and for names whose calls have ended, until the topics' actor routes them. Callers that want to know
-/// who gets their object wait for that actor instead.
+/// Buffers objects for selective topics and named actors whose publish calls have already completed, until the topics' actor routes them.
+/// Callers that need the number of receivers wait for that actor instead.
 /// </summary>
 internal sealed class AdmittedObjects(PublishQueue queue) : IAdmission
 {

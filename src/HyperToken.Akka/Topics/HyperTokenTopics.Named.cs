@@ -29,30 +29,30 @@ public sealed partial class HyperTokenTopics
     }
 
     /// <summary>
-    /// Has an actor get every object of a topic since its last confirmation, also after a restart of this node: at least once, and in order for
-    /// each publisher. The first time, it begins now.
+    /// Subscribes an actor durably to a topic. The actor receives every object since its last confirmation, even after a restart of this
+    /// node: at least once, and in order for each publisher. A new subscription starts at the current time.
     /// </summary>
     /// <param name="topic">The topic, at most 256 characters.</param>
-    /// <param name="name">The subscription's name on this node, at most 256 characters. A later subscriber of that name replaces this one.</param>
+    /// <param name="name">Its name on this node, at most 256 characters. A later subscriber of that name replaces this one.</param>
     /// <param name="subscriber">
     /// An actor of this node. It receives each object as a <see cref="Confirmable"/>, and a <see cref="SubscriptionGap"/> for those that are lost.
     /// If the subscription cannot begin, it receives a <see cref="Status.Failure"/>.
     /// </param>
     public void SubscribeNamed(string topic, string name, IActorRef subscriber) => SubscribeNamed(topic, name, subscriber, SubscriptionStart.Now);
 
-    /// <summary>Does the same as <see cref="SubscribeNamed(string, string, IActorRef)"/>, and says where it begins the first time.</summary>
+    /// <summary>Like <see cref="SubscribeNamed(string, string, IActorRef)"/>, with the start of a new subscription.</summary>
     public void SubscribeNamed(string topic, string name, IActorRef subscriber, SubscriptionStart start) =>
         _ = TellRefusalAsync(StartFeeding(NamedKey(topic, name), subscriber, start), subscriber);
 
-    /// <summary>Does the same as <see cref="SubscribeNamed(string, string, IActorRef)"/>. The task ends when the subscription would survive a crash.</summary>
-    /// <remarks>In a cluster that is after the node has joined, so do not await it in a step of the start that comes before.</remarks>
+    /// <summary>Like <see cref="SubscribeNamed(string, string, IActorRef)"/>. Completes when the subscription is durable.</summary>
+    /// <remarks>In a cluster it completes after the node has joined, so do not await it in an earlier start-up step.</remarks>
     public Task SubscribeNamedAsync(string topic, string name, IActorRef subscriber) => SubscribeNamedAsync(topic, name, subscriber, SubscriptionStart.Now);
 
-    /// <summary>Does the same as <see cref="SubscribeNamedAsync(string, string, IActorRef)"/>, and says where it begins the first time.</summary>
+    /// <summary>Like <see cref="SubscribeNamedAsync(string, string, IActorRef)"/>, with the start of a new subscription.</summary>
     public Task SubscribeNamedAsync(string topic, string name, IActorRef subscriber, SubscriptionStart start) =>
         StartFeeding(NamedKey(topic, name), subscriber, start).BegunAsync();
 
-    /// <summary>Ends a named subscription. It waits up to 3 seconds for open confirmations, and saves its cursor for the next subscriber.</summary>
+    /// <summary>Ends a named subscription. Waits up to 3 seconds for pending confirmations, and saves the cursor.</summary>
     public Task UnsubscribeNamedAsync(string topic, string name)
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
@@ -63,8 +63,9 @@ public sealed partial class HyperTokenTopics
     }
 
     /// <summary>
-    /// Makes an actor a member of a group. One member of each group gets each object of the topic, on whatever node, at least once. If it stops or does
-    /// not confirm in time, another one gets the object, marked as a possible repetition. Like a named subscription, a group goes on where it was.
+    /// Adds an actor to a group. One member of each group, on any node, receives each object of the topic at least once. If that member
+    /// stops or does not confirm in time, the object is redelivered to another member and marked as a possible duplicate. Like a named
+    /// subscription, a group resumes from its cursor.
     /// </summary>
     /// <param name="topic">The topic, at most 256 characters.</param>
     /// <param name="group">The group's name in the whole network, at most 256 characters.</param>
@@ -74,19 +75,19 @@ public sealed partial class HyperTokenTopics
     public void SubscribeGroup(string topic, string group, IActorRef member) =>
         _ = TellRefusalAsync(StartFeeding(GroupKey(topic, group), member, SubscriptionStart.Now), member);
 
-    /// <summary>Does the same as <see cref="SubscribeGroup"/>. The task ends when the group has begun, and the other nodes know the member.</summary>
-    /// <remarks>In a cluster that is after the node has joined, so do not await it in a step of the start that comes before.</remarks>
+    /// <summary>Like <see cref="SubscribeGroup"/>. Completes when the group has begun and the other nodes know the member.</summary>
+    /// <remarks>In a cluster it completes after the node has joined, so do not await it in an earlier start-up step.</remarks>
     public Task SubscribeGroupAsync(string topic, string group, IActorRef member) =>
         StartFeeding(GroupKey(topic, group), member, SubscriptionStart.Now).BegunAsync();
 
-    /// <summary>Takes a member out of its group. It waits up to 3 seconds for open confirmations, and then gives those objects to other members.</summary>
+    /// <summary>Removes a member from its group. Objects that it does not confirm within 3 seconds go to other members.</summary>
     public Task UnsubscribeGroupAsync(string topic, string group, IActorRef member)
     {
         ArgumentNullException.ThrowIfNull(member);
         return Handle.Feeders.Find(GroupKey(topic, group), member)?.Subscriber.StopAsync() ?? Task.CompletedTask;
     }
 
-    /// <summary>Such a name is a legal topic, but most likely a mistake.</summary>
+    /// <summary>A name with wildcards is a valid topic, but most likely a mistake.</summary>
     internal void WarnIfPattern(string topic, string call)
     {
         if (LoggedTopic.HasWildcard(topic))
@@ -97,7 +98,7 @@ public sealed partial class HyperTokenTopics
         }
     }
 
-    /// <summary>A call without a task has no other way to say that the actor will get nothing.</summary>
+    /// <summary>Sends the actor a failure if its subscription is rejected. A call without a task cannot report that otherwise.</summary>
     private static async Task TellRefusalAsync(Subscriber subscription, IActorRef actor)
     {
         await subscription.BegunAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -13,8 +13,8 @@ public sealed partial class HyperTokenTopics
     private static readonly TimeSpan AskLimit = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Publishes an object. The task ends at once while the node has room. It waits while the network cannot keep up, and until the node's
-    /// log file has the object, if there is one.
+    /// Publishes an object. The task completes at once while the send buffer has capacity. It waits under back-pressure, and until the
+    /// object is in the node's log file, if there is one.
     /// </summary>
     /// <param name="topic">The topic.</param>
     /// <param name="message">The object.</param>
@@ -41,7 +41,7 @@ public sealed partial class HyperTokenTopics
     public Task<ReachKnown> PublishAcknowledgedAsync(string topic, object message, TimeSpan limit, IActorRef? sender = null) =>
         BroadcastAsync(topic, message, sender ?? ActorCell.GetCurrentSelfOrNoSender(), payload => new AcknowledgedPublication(TopicMessage.MessageType, payload, Peer.CheckReachLimit(limit)));
 
-    /// <summary>Publishes an object. The task ends when enough nodes have it in their log files.</summary>
+    /// <summary>Publishes an object. The task completes when enough nodes have it in their log files.</summary>
     /// <param name="topic">The topic.</param>
     /// <param name="message">The object.</param>
     /// <param name="copies">The number of files, 1 to 8. This node's own counts.</param>
@@ -50,18 +50,19 @@ public sealed partial class HyperTokenTopics
     public Task PublishStoredAsync(string topic, object message, int copies, TimeSpan limit) => BroadcastAsync(
         topic, message, ActorCell.GetCurrentSelfOrNoSender(), payload => new PlainPublication(TopicMessage.MessageType, payload) { OnDisk = HyperTokenPeer.CheckCopies(copies, limit) });
 
-    /// <summary>Publishes a question, and waits up to 5 seconds for the first answer.</summary>
+    /// <summary>Publishes a request, and waits up to 5 seconds for the first response.</summary>
     /// <inheritdoc cref="AskAsync{T}(string, object, TimeSpan)"/>
     public Task<T> AskAsync<T>(string topic, object question) => AskAsync<T>(topic, question, AskLimit);
 
-    /// <summary>Publishes a question, and returns the first answer. Subscribers answer with <c>Sender.Tell</c>, so Akka.Remote has to connect their nodes.</summary>
-    /// <typeparam name="T">The type of the answer. Others are ignored.</typeparam>
+    /// <summary>
+    /// Publishes a request, and returns the first response. Subscribers respond with <c>Sender.Tell</c>, so Akka.Remote must connect their
+    /// nodes.
+    /// </summary>
+    /// <typeparam name="T">The type of the response. Responses of other types are ignored.</typeparam>
     /// <param name="topic">The topic.</param>
     /// <param name="question">The object that subscribers receive.</param>
     /// <param name="limit">How long to wait, at most an hour.</param>
-    /// <exception cref="AskTimeoutException">
-    /// No answer has arrived in time. The message says so if one was too long or unreadable.
-    /// </exception>
+    /// <exception cref="AskTimeoutException">No response arrived in time. The message says if one was too long or unreadable.</exception>
     public async Task<T> AskAsync<T>(string topic, object question, TimeSpan limit)
     {
         var answers = await PublishQuestionAsync<T>(topic, question, limit).ConfigureAwait(false);
@@ -72,12 +73,12 @@ public sealed partial class HyperTokenTopics
                 $"No subscriber of '{topic}' has answered with a {typeof(T).Name} within {limit.TotalSeconds} s.{answers.Remarks}");
     }
 
-    /// <summary>Publishes a question, and returns all answers that arrive within a time, in that order. There may be none.</summary>
+    /// <summary>Publishes a request, and returns all responses within the time-out, in order of arrival. There may be none.</summary>
     /// <inheritdoc cref="AskAsync{T}(string, object, TimeSpan)" path="/*[self::param or self::typeparam]"/>
     public async Task<IReadOnlyList<T>> AskAllAsync<T>(string topic, object question, TimeSpan limit) =>
         await (await PublishQuestionAsync<T>(topic, question, limit).ConfigureAwait(false)).All.ConfigureAwait(false);
 
-    /// <summary>Sends an object only to the nodes that listen. The task ends with their number, unless it may end early.</summary>
+    /// <summary>Sends an object only to the nodes with subscribers. Returns their number, unless the call may complete early.</summary>
     internal Task<int> RouteAsync(
         TopicRoute route, string name, object message, IActorRef? sender, bool mayEndEarly = false, RoutePart? part = null)
     {

@@ -13,18 +13,18 @@ public sealed partial class HyperTokenTopics
         Register(actor.Path.ToStringWithoutAddress(), actor);
     }
 
-    /// <summary>Has an actor get what any node sends to a name. Several actors may have one name, on this node or on others. It ends when the actor stops.</summary>
+    /// <summary>Registers an actor under a name until it stops. Several actors, on any nodes, may share a name.</summary>
     public void Register(string name, IActorRef actor) => Tell(SubscriptionOf(ActorName(name), actor));
 
-    /// <summary>Does the same as <see cref="Register(string, IActorRef)"/>. The task ends when the other nodes know the name.</summary>
+    /// <summary>Like <see cref="Register(string, IActorRef)"/>. Completes when the other nodes know the name.</summary>
     public Task RegisterAsync(string name, IActorRef actor) => RequestAsync(SubscriptionOf(ActorName(name), actor));
 
-    /// <summary>Ends a registration. The task ends when nothing more will come. Objects that are on their way go to other actors of that name.</summary>
+    /// <summary>Ends a registration. Completes after the last delivery. Objects in flight go to other actors of that name.</summary>
     public Task UnregisterAsync(string name, IActorRef actor) => RemoveAsync(ActorName(name), actor);
 
     /// <summary>
-    /// Sends an object to one of the actors with a name; they take turns. It arrives at most once: a partition delays it, and it is lost if its
-    /// node crashes.
+    /// Sends an object to one of the actors with a name, round-robin. It arrives at most once: a partition delays it, and it is lost if the
+    /// receiving node crashes.
     /// </summary>
     /// <param name="name">The name or the path.</param>
     /// <param name="message">The object.</param>
@@ -61,7 +61,7 @@ public sealed partial class HyperTokenTopics
 /// <summary>Says how an object is sent to the actors with a name.</summary>
 public readonly record struct SendOptions
 {
-    /// <summary>The sender that they see; by default the actor that sends, as with <c>Tell</c>.</summary>
+    /// <summary>The sender that the receivers see; by default the calling actor, as with <c>Tell</c>.</summary>
     public IActorRef? Sender { get; init; }
 
     /// <summary>Whether <c>SendAsync</c> chooses an actor of this node, if there is one.</summary>
@@ -71,8 +71,8 @@ public readonly record struct SendOptions
     public bool SkipsThisNode { get; init; }
 
     /// <summary>
-    /// Whether the call ends at once while the node has room, as <c>PublishAsync</c> does. That is much faster for a caller that awaits
-    /// each call. The result is then true, even if no actor has the name.
+    /// Whether the call completes at once while the send buffer has capacity, as <c>PublishAsync</c> does. That is much faster for a caller
+    /// that awaits each call. The result is then true, even if no actor has the name.
     /// </summary>
     public bool EndsWhenAccepted { get; init; }
 }

@@ -34,7 +34,7 @@ public sealed partial class HyperTokenTopics : ITopics
 
     /// <summary>Starts the topics of a peer. They stop when the peer stops.</summary>
     /// <param name="peer">The peer that connects this node to the others.</param>
-    /// <exception cref="InvalidOperationException">Strangers could join the peer's network, and have it create objects.</exception>
+    /// <exception cref="InvalidOperationException">The network is open to any peer, which makes deserialization unsafe.</exception>
     public static async Task<HyperTokenTopics> StartAsync(HyperTokenPeer peer)
     {
         ArgumentNullException.ThrowIfNull(peer);
@@ -50,13 +50,13 @@ public sealed partial class HyperTokenTopics : ITopics
         return new HyperTokenTopics(peer, handle);
     }
 
-    /// <summary>Has an actor get every object that is published to a topic from now on, by this node or another. It ends when the actor stops.</summary>
+    /// <summary>Subscribes an actor, until it stops, to the objects that any node publishes to a topic from now on.</summary>
     /// <param name="topic">The topic.</param>
     /// <param name="subscriber">The actor, which may call this for itself. It receives the objects themselves.</param>
     /// <param name="delivery">Whether it gets them in order or at once.</param>
     /// <param name="withRecent">
-    /// Whether to begin with earlier objects: those that this node still keeps for others, from up to two minutes ago. The node keeps none from before its
-    /// own start, and none of selective topics.
+    /// Whether to begin with the objects that this node retains for repair, from up to two minutes ago. The node retains none from before
+    /// its own start, and none of selective topics.
     /// </param>
     public void Subscribe(string topic, IActorRef subscriber, TopicDelivery delivery = TopicDelivery.InOrder, bool withRecent = false) =>
         Tell(SubscriptionOf(Topic(topic), subscriber) with { IsAtOnce = delivery == TopicDelivery.AtOnce, WithRecent = withRecent });
@@ -83,10 +83,10 @@ public sealed partial class HyperTokenTopics : ITopics
         Tell(new RemoveSubscriber(Topic(topic), new HostRef(subscriber)));
     }
 
-    /// <summary>Ends a subscription. The task ends when nothing more will come.</summary>
+    /// <summary>Ends a subscription. The task completes after the last delivery.</summary>
     public async Task UnsubscribeAsync(string topic, IActorRef subscriber) => await RemoveAsync(Topic(topic), subscriber).ConfigureAwait(false);
 
-    /// <summary>Has an actor get the objects of all topics that match a pattern, each once and in order. It ends when the actor stops.</summary>
+    /// <summary>Subscribes an actor, until it stops, to all topics that match a pattern. It gets each object once, in order.</summary>
     /// <param name="pattern">
     /// Words between dots, as in NATS: <c>prices.*</c> matches <c>prices.tea</c>, and <c>prices.&gt;</c> also matches <c>prices.tea.green</c>.
     /// </param>
@@ -97,10 +97,13 @@ public sealed partial class HyperTokenTopics : ITopics
     /// <summary>Does the same as <see cref="SubscribePattern"/>. The task ends when the subscription has begun.</summary>
     public Task SubscribePatternAsync(string pattern, IActorRef subscriber) => RequestAsync(SubscriptionOf(Pattern(pattern), subscriber));
 
-    /// <summary>Ends a subscription to a pattern. The task ends when nothing more will come.</summary>
+    /// <summary>Ends a subscription to a pattern. The task completes after the last delivery.</summary>
     public Task UnsubscribePatternAsync(string pattern, IActorRef subscriber) => RemoveAsync(Pattern(pattern), subscriber);
 
-    /// <summary>Lists who subscribes to a topic, on all nodes. The first call on a node takes a moment, and has all nodes share their subscriptions from then on.</summary>
+    /// <summary>
+    /// Lists a topic's subscribers on all nodes. The first call on a node is slower: it asks all nodes to share their subscriptions from
+    /// then on.
+    /// </summary>
     public async Task<IReadOnlyList<TopicSubscribers>> SubscribersAsync(string topic) =>
         [.. (await ListenersAsync(new ListListeners(Topic(topic).Name)).ConfigureAwait(false)).Select(TopicSubscribers.Of)];
 

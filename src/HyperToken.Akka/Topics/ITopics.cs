@@ -3,7 +3,7 @@ using HyperToken.Overlay.Peer;
 
 namespace HyperToken.Topics;
 
-/// <summary>The methods of <see cref="HyperTokenTopics"/>, for actors that get a stand-in in their tests.</summary>
+/// <summary>The methods of <see cref="HyperTokenTopics"/>, so that tests can substitute a fake.</summary>
 public interface ITopics
 {
     /// <summary>Lists the named subscriptions and groups of all nodes, and retries, skips, rewinds and deletes.</summary>
@@ -13,9 +13,9 @@ public interface ITopics
     /// Reads a topic or a pattern with <c>await foreach</c>. The subscription begins and ends with the loop, which also ends when the peer
     /// leaves. With a name or a group, call <see cref="Confirmable.Confirm"/> on each message.
     /// </summary>
-    /// <typeparam name="T">The type of the objects. Subtypes match too, and objects of other types are passed over.</typeparam>
+    /// <typeparam name="T">The type of the objects. Subtypes match too, and objects of other types are skipped.</typeparam>
     /// <param name="topic">A topic, or a pattern as for <see cref="SubscribePattern"/>.</param>
-    /// <param name="options">The name or the group, the order, and what follows a failure.</param>
+    /// <param name="options">The name or the group, the ordering, and the retry policy.</param>
     /// <param name="cancellationToken">Ends the loop with an <see cref="OperationCanceledException"/>.</param>
     /// <exception cref="ArgumentException">The topic or an option is out of range.</exception>
     IAsyncEnumerable<Confirmable<T>> ReadAsync<T>(
@@ -23,9 +23,9 @@ public interface ITopics
         throw new NotSupportedException($"{GetType()} does not implement {nameof(ReadAsync)}.");
 
     /// <summary>Calls a method for each message of a topic or a pattern.</summary>
-    /// <typeparam name="T">The type of the objects. Subtypes match too, and objects of other types are passed over.</typeparam>
+    /// <typeparam name="T">The type of the objects. Subtypes match too, and objects of other types are skipped.</typeparam>
     /// <param name="topic">A topic, or a pattern as for <see cref="SubscribePattern"/>.</param>
-    /// <param name="options">The name or the group, the order, and what follows a failure.</param>
+    /// <param name="options">The name or the group, the ordering, and the retry policy.</param>
     /// <param name="handler">The method, as <see cref="ITopicHandler{T}.HandleAsync"/> describes it.</param>
     /// <returns>The subscription, once it has begun. In a cluster that is after the node has joined. Dispose it to end it.</returns>
     /// <exception cref="ArgumentException">The topic or an option is out of range.</exception>

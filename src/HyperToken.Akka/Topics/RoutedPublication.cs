@@ -6,21 +6,21 @@ using HyperToken.Publishing;
 
 namespace HyperToken.Topics;
 
-/// <summary>An object that goes only to the nodes that listen. Its task ends with their number, this node included.</summary>
-/// <param name="route">Who gets it.</param>
+/// <summary>An object that goes only to the nodes with subscribers. Its task returns their number, this node included.</summary>
+/// <param name="route">Selects the receivers.</param>
 /// <param name="name">The topic, or the name of the actors.</param>
 /// <param name="message">The object, for the actors of this node.</param>
-/// <param name="sender">The sender that they see.</param>
+/// <param name="sender">The sender that the receivers see.</param>
 /// <param name="payload">The object for other nodes.</param>
 internal sealed class RoutedPublication(TopicRoute route, string name, object message, IActorRef? sender, ReadOnlyMemory<byte> payload)
     : Publication<int>(TopicMessage.MessageType, payload), INoSerializationVerificationNeeded
 {
     private bool _isDeliveredHere;
 
-    /// <summary>Whether its caller needs no number, so that the call may end before the object is routed.</summary>
+    /// <summary>Whether the call may complete before the object is routed, because the caller needs no count of receivers.</summary>
     public bool MayEndEarly { get; init; }
 
-    /// <summary>Its broadcast, if the caller needs one whoever listens.</summary>
+    /// <summary>The object's broadcast, if the caller needs one regardless of subscribers.</summary>
     public Publication? Broadcast { get; init; }
 
     /// <inheritdoc cref="RoutedObject.Part"/>
@@ -36,7 +36,7 @@ internal sealed class RoutedPublication(TopicRoute route, string name, object me
 
     public override void Succeed(EnvelopeBody message, int sentTo) => Succeed();
 
-    /// <summary>Ends the call. A topic's subscribers on this node get the object now, and all other receivers when it is routed.</summary>
+    /// <summary>Completes the call. A topic's local subscribers get the object now, and all other receivers when it is routed.</summary>
     public void Admit(TopicsHandle topics)
     {
         _isDeliveredHere = route == TopicRoute.Topic;

@@ -8,13 +8,15 @@ namespace HyperToken.Topics;
 /// <summary>Warns of plain subscribers that cannot keep up with their topic, and counts what they drop. Any thread may read it.</summary>
 internal sealed class SlowSubscribers(HyperTokenExtension extension)
 {
-    /// <summary>Counting a mailbox takes a lock. The number is prime, so that topics that take turns all get theirs.</summary>
+    /// <summary>
+    /// Counting a mailbox takes a lock, so deliveries are sampled. The number is prime, so that alternating topics are all sampled.
+    /// </summary>
     private const int SampleEvery = 61;
 
     private const int LongMailbox = 200;
     private const int MaxWatched = 64;
 
-    /// <summary>A mailbox that is longer after this time holds more than a burst.</summary>
+    /// <summary>A mailbox that has grown over this interval holds a backlog, and not just a burst.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
     private readonly ConcurrentDictionary<ActorRefWithCell, Sample> _watched = new();
@@ -32,7 +34,7 @@ internal sealed class SlowSubscribers(HyperTokenExtension extension)
             (topic, actors) => KeyValuePair.Create(topic, (long)actors.Max(each => each.Key.Underlying.NumberOfMessages))),
     ];
 
-    /// <summary>Looks at the mailboxes of an object's receivers now and then. Only the topics' actor calls it.</summary>
+    /// <summary>Samples the mailbox lengths of an object's receivers. Only the topics' actor calls it.</summary>
     public void OnDelivered(string topic, ReadOnlySpan<HostRef> receivers)
     {
         if (++_deliveries % SampleEvery != 0)

@@ -4,8 +4,7 @@ using HyperToken.Overlay.Topics;
 namespace HyperToken.Topics;
 
 /// <summary>
-/// The topics to which anybody on this node has ever subscribed. Publishers look here, so that their other objects need not pass the
-/// topics' actor. Any thread may use it.
+/// The topics that have ever had a subscriber on this node. Objects for other topics bypass the topics' actor. Any thread may use it.
 /// </summary>
 internal sealed class SubscribedTopics
 {

@@ -16,9 +16,7 @@ using HyperToken.Publishing;
 
 namespace HyperToken.Topics;
 
-/// <summary>
-/// Owns a peer's <see cref="TopicComponent"/>. It passes in the objects that wait, and sends its packets and broadcasts.
-/// </summary>
+/// <summary>Owns a peer's <see cref="TopicComponent"/>: feeds it the queued objects, and sends its packets and broadcasts.</summary>
 internal sealed class TopicHost : ComponentHost
 {
     /// <summary>The most objects to route in one turn.</summary>
@@ -66,7 +64,7 @@ internal sealed class TopicHost : ComponentHost
 
     protected override INodeComponent Component => _topics;
 
-    /// <summary>Starts the topics of a peer. The last argument is the inlet for that peer's broadcasts.</summary>
+    /// <summary>Starts the topics of a peer.</summary>
     public static TopicsHandle Start(
         HyperTokenExtension extension, Contact self, HyperTokenSettings settings, LogHandle log, IActorRef peer, PublishQueue broadcasts)
     {
@@ -181,7 +179,7 @@ internal sealed class TopicHost : ComponentHost
 
     protected override NodeSignal Report() => new TopicsReported(_context.Counters with { });
 
-    /// <summary>Routes the objects whose calls have ended, whatever room there is, because the node is about to go.</summary>
+    /// <summary>Routes all admitted objects regardless of back-pressure, because the node is about to stop.</summary>
     private void RouteAdmitted(Instant now)
     {
         while (_admitted.TryTake(out var next))
@@ -220,10 +218,10 @@ internal sealed class TopicHost : ComponentHost
             Peer.Tell(new PeerRequests.Send(send.To, TopicMessage.MessageType, send.Packet.ToByteArray()), ActorRefs.Nobody);
     }
 
-    /// <summary>Answered when the objects whose calls have ended are on their way.</summary>
+    /// <summary>Answered when all admitted objects have been sent.</summary>
     internal sealed record SendAdmitted : TopicRequest;
 
-    /// <summary>Adds a subscriber, and sends an acknowledgement before that gets its first object.</summary>
+    /// <summary>Adds a subscriber, and sends an acknowledgement before the subscriber gets its first object.</summary>
     internal sealed record AcknowledgedRequest(AddSubscriber Request, object Acknowledgement, IActorRef Receiver, IActorRef Sender)
         : INoSerializationVerificationNeeded;
 }

@@ -10,12 +10,12 @@ using HyperToken.Publishing;
 
 namespace HyperToken.Topics;
 
-/// <summary>The way to a peer's running topics. Any thread may use it.</summary>
+/// <summary>A handle to a peer's running topics. Any thread may use it.</summary>
 /// <param name="Actor">Their actor.</param>
-/// <param name="Queue">Takes the objects that go only to the nodes that listen.</param>
+/// <param name="Queue">Queues the objects that go only to the nodes with subscribers.</param>
 /// <param name="Reader">Deserializes objects.</param>
 /// <param name="Writer">Serializes objects.</param>
-/// <param name="Overflowed">Ends when the network has too many nodes for selective topics.</param>
+/// <param name="Overflowed">Completes when the network has too many nodes for selective topics.</param>
 internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicReader Reader, TopicWriter Writer, Task Overflowed)
     : IInternalMessage
 {
@@ -31,7 +31,7 @@ internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicRe
     public IActorRef? Mediator { get; set; }
 
     /// <summary>
-    /// Whether strangers cannot be linked to a peer: it has no key for links over a network, or a secret or a cluster around it.
+    /// Whether untrusted peers cannot connect: the peer has no key for network links, or a secret, an allow-list or a cluster protects it.
     /// </summary>
     public static bool IsPrivate(Contact self, HyperTokenSettings settings) =>
         !self.IsSigned || settings.NetworkSecret is not null || settings.AllowedPeers.Count > 0
@@ -55,12 +55,12 @@ internal sealed record TopicsHandle(IActorRef Actor, PublishQueue Queue, TopicRe
 
     public void Tell(TopicRequest request) => Actor.Tell(new NodeMessage(request), ActorRefs.Nobody);
 
-    /// <summary>Answered by the <see cref="Mediator"/> when the topics have all objects that it was told before.</summary>
+    /// <summary>Answered by the <see cref="Mediator"/> when it has passed all earlier objects to the topics.</summary>
     internal sealed record DrainMediator : IInternalMessage;
 }
 
-/// <summary>The sums of a peer's topics since their start.</summary>
-/// <param name="Counters">Those of the router, up to a moment ago.</param>
+/// <summary>The counters of a peer's topics since their start.</summary>
+/// <param name="Counters">The router's counters, as last reported.</param>
 /// <param name="Unreadable">The objects that this node could not read, by type.</param>
 internal sealed record TopicReport(TopicCounters Counters, IReadOnlyList<KeyValuePair<string, long>> Unreadable)
 {

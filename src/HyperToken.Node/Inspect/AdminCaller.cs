@@ -5,7 +5,7 @@ using HyperToken.Node.Reporting;
 
 namespace HyperToken.Node.Inspect;
 
-/// <summary>Asks an admin endpoint.</summary>
+/// <summary>The HTTP client for an admin endpoint.</summary>
 internal sealed class AdminCaller : IDisposable
 {
     /// <summary>Longer than an endpoint waits for its peer.</summary>

@@ -6,7 +6,7 @@ using HyperToken.Relay.Admin;
 
 namespace HyperToken.Node.Inspect;
 
-/// <summary>The options of the admin endpoint, through which others look into a peer.</summary>
+/// <summary>The options that open a peer's admin endpoint.</summary>
 internal sealed class AdminOptions
 {
     private readonly Option<string?> _listen = new("--admin")
@@ -30,7 +30,7 @@ internal sealed class AdminOptions
         _tokenFile.Needs(_listen, "--admin-token-file makes no sense without --admin HOST:PORT");
     }
 
-    /// <summary>The checked options; null for no endpoint.</summary>
+    /// <summary>Returns the validated options, or null if no endpoint is wanted.</summary>
     /// <exception cref="UsageException">The token cannot be read.</exception>
     public AdminSettings? Read(ParseResult parsed)
     {

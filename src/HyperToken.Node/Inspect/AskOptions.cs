@@ -45,8 +45,8 @@ internal sealed class AskOptions
         DefaultValueFactory = static _ => InspectSettings.DefaultUrl,
     };
 
-    /// <summary>The checked options.</summary>
-    /// <exception cref="UsageException">The URL or the token cannot be right.</exception>
+    /// <summary>Returns the validated options.</summary>
+    /// <exception cref="UsageException">The URL or the token is invalid.</exception>
     public InspectSettings Read(ParseResult parsed, string url) => new()
     {
         Endpoint = InspectSettings.ReadEndpoint(url),

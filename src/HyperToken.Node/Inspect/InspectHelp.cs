@@ -1,6 +1,6 @@
 namespace HyperToken.Node.Inspect;
 
-/// <summary>What the help of <c>inspect</c> says below its options.</summary>
+/// <summary>The help text of <c>inspect</c> that follows its options.</summary>
 internal static class InspectHelp
 {
     public const string Text = """

@@ -3,7 +3,7 @@ using HyperToken.Overlay.Identity;
 
 namespace HyperToken.Node.Inspect;
 
-/// <summary>The checked options of <c>hypertoken inspect</c>.</summary>
+/// <summary>The validated options of <c>hypertoken inspect</c>.</summary>
 internal sealed record InspectSettings
 {
     /// <summary>The admin endpoint to ask if the user names none.</summary>
@@ -24,7 +24,9 @@ internal sealed record InspectSettings
     /// <summary>Further arguments, which go into the URL's query string.</summary>
     public IReadOnlyList<(string Name, string Value)> Parameters { get; init; } = [];
 
-    /// <summary>Completes "it cannot …" for a process that does not know the request. With null, its own refusal is shown.</summary>
+    /// <summary>
+    /// Completes the error "… cannot …" for a process that does not know the request. If null, the process's own error is shown.
+    /// </summary>
     public string? Ability { get; init; }
 
     /// <summary>Whether the request changes the process.</summary>

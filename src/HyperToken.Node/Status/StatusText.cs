@@ -68,7 +68,7 @@ internal static class StatusText
             yield return "Restart what has crashed. If the missing still run, the network is partitioned: mend the connection to them, and they rejoin by themselves.";
     }
 
-    /// <summary>Shows who has taken which step of a change. Older versions name no secrets.</summary>
+    /// <summary>Shows the progress of a secret rotation. Earlier releases report no fingerprints.</summary>
     private static IEnumerable<string> Secrets(IReadOnlyList<NodeView> nodes)
     {
         var groups = nodes.Where(node => node.Secrets.Count > 0).ToLookup(node => string.Join(", ", node.Secrets), node => node.Name);
@@ -81,7 +81,7 @@ internal static class StatusText
     }
 
     /// <param name="rows">The names of the columns, and the rows.</param>
-    /// <param name="words">So many columns at the beginning are words. The others are figures, which are aligned to the right.</param>
+    /// <param name="words">The number of leading text columns. The remaining columns are numeric and right-aligned.</param>
     private static IEnumerable<string> Table(string[][] rows, int words)
     {
         int[] widths = [.. rows[0].Select((_, column) => rows.Max(row => row[column].Length))];

@@ -3,8 +3,8 @@ using HyperToken.Overlay.Identity;
 namespace HyperToken.Overlay.Status;
 
 /// <summary>
-/// Finds the peers that a network has lost: those that answered an earlier question, and neighbours that vanished while nobody asked.
-/// Instances are not thread-safe.
+/// Finds the peers that a network has lost: peers that responded to an earlier status request, and neighbours that vanished between
+/// requests. Instances are not thread-safe.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MissingPeers
@@ -12,12 +12,12 @@ public sealed class MissingPeers
     private const int MaxRemembered = 1_000;
     private static readonly TimeSpan MissingFor = TimeSpan.FromMinutes(10);
 
-    /// <summary>A neighbour's link and its place in the routing table go shortly after its goodbye. That is no loss.</summary>
+    /// <summary>After a goodbye, the link closes and the contact is evicted. Within this time, neither counts as a loss.</summary>
     private static readonly TimeSpan LeavingTime = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<PeerId, Known> _known = [];
 
-    /// <summary>Notes that the link to a neighbour broke, or that the routing table gave it up.</summary>
+    /// <summary>Records that the link to a neighbour broke, or that the routing table evicted the neighbour.</summary>
     public void Lost(Contact neighbour, Instant now)
     {
         ArgumentNullException.ThrowIfNull(neighbour);
@@ -34,7 +34,7 @@ public sealed class MissingPeers
         Left(neighbour.Id, now);
     }
 
-    /// <summary>Notes that a neighbour is there, so that it is no longer lost, nor is an earlier peer at its address.</summary>
+    /// <summary>Records a live neighbour. Neither it nor an earlier peer at its address counts as lost afterwards.</summary>
     public void Met(Contact neighbour)
     {
         ArgumentNullException.ThrowIfNull(neighbour);
@@ -47,7 +47,7 @@ public sealed class MissingPeers
     /// <inheritdoc cref="Find(IReadOnlyDictionary{PeerId, NodeStatus}, IEnumerable{Contact}, Instant)"/>
     public IReadOnlyList<MissingPeer> Find(IReadOnlyDictionary<PeerId, NodeStatus> answers, Instant now) => Find(answers, [], now);
 
-    /// <summary>Compares the answers to a question to all peers with what is known from before.</summary>
+    /// <summary>Compares the responses to a status request with the peers known from before.</summary>
     /// <param name="answers">The peers that have answered.</param>
     /// <param name="linked">The neighbours with a link. A restarted one may have connected before its old link broke.</param>
     /// <param name="now">The current time.</param>
@@ -76,14 +76,14 @@ public sealed class MissingPeers
         return [.. silent.Where(known => known.IsMissed).Select(known => new MissingPeer(known.Id, known.Name ?? known.LostAddress!, now - known.SeenAt))];
     }
 
-    /// <summary>Notes that a peer has said goodbye, so that it is not missed.</summary>
+    /// <summary>Records a peer's goodbye, so that the peer is not reported as missing.</summary>
     internal void Left(PeerId id, Instant now)
     {
         if (Remember(id, now) is { } known)
             (known.LostAddress, known.LeavingUntil, known.SeenAt, known.HasLeft) = (null, now + LeavingTime, now, true);
     }
 
-    /// <summary>Notes a new link. If the neighbour has left in order before, it is back, and its next loss counts.</summary>
+    /// <summary>Records a new link. If the neighbour had shut down gracefully, it has restarted, and its next loss counts.</summary>
     internal void Linked(Contact neighbour)
     {
         if (_known.TryGetValue(neighbour.Id, out var known))
@@ -92,7 +92,7 @@ public sealed class MissingPeers
         Met(neighbour);
     }
 
-    /// <summary>The peers with a name that have left in order within the last ten minutes, and were not replaced.</summary>
+    /// <summary>The named peers that have shut down gracefully within the last ten minutes, and were not replaced.</summary>
     internal IEnumerable<MissingPeer> Departed(Instant now) =>
         _known.Values.Where(known => known is { HasLeft: true, IsReplaced: false, Name: not null }).Select(known => new MissingPeer(known.Id, known.Name!, now - known.SeenAt));
 
@@ -120,7 +120,7 @@ public sealed class MissingPeers
             known.LostAddress = null;
     }
 
-    /// <summary>Returns what is known of a peer, or null if there is no room for another one.</summary>
+    /// <summary>Gets or adds a peer's entry. Returns null if the table is full.</summary>
     private Known? Remember(PeerId id, Instant now)
     {
         ForgetOld(now);
@@ -165,7 +165,7 @@ public sealed class MissingPeers
 
 /// <summary>A peer that does not answer any more.</summary>
 /// <param name="Id">Its id.</param>
-/// <param name="Name">The name of its process, or its address if it has not told its name lately.</param>
+/// <param name="Name">The name of its process, or its address if it has not sent its name lately.</param>
 /// <param name="Silence">The time since its last answer, or since it was lost as a neighbour.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MissingPeer(PeerId Id, string Name, TimeSpan Silence);

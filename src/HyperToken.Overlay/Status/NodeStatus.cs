@@ -7,7 +7,7 @@ using HyperToken.Overlay.Wire.Messages;
 
 namespace HyperToken.Overlay.Status;
 
-/// <summary>Tells another peer how this one is. It is the payload of a message to the peer that has asked.</summary>
+/// <summary>A peer's response to a <see cref="StatusQuestion"/>. It is the payload of a direct message to the requester.</summary>
 /// <param name="Name">The name of its process.</param>
 /// <param name="Version">The version of HyperToken.</param>
 /// <param name="Role">Its role: <c>leaf</c>, <c>candidate</c> or <c>supernode</c>; <c>server</c> or <c>leaf</c> in a network without roles.</param>
@@ -44,7 +44,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     /// <summary>The contacts in its routing table.</summary>
     public int Contacts { get; init; }
 
-    /// <summary>Its estimate of the network's size; 0 while it cannot tell.</summary>
+    /// <summary>Its estimate of the network's size; 0 while it has none.</summary>
     public int EstimatedPeers { get; init; }
 
     /// <summary>The messages that it has published.</summary>
@@ -68,7 +68,7 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     /// <summary>The memory of its process in MiB.</summary>
     public int MemoryMiB { get; init; }
 
-    /// <summary>The number of hops that the question made to reach it.</summary>
+    /// <summary>The number of hops that the request made to reach it.</summary>
     public int Hops { get; init; }
 
     /// <summary>The first 64 bits of the ids of peers to which it has links.</summary>
@@ -77,13 +77,13 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     /// <summary>Its named subscriptions, those with failed messages first, then those that are furthest behind.</summary>
     internal IReadOnlyList<SubscriptionReport> Subscriptions { get; init; } = [];
 
-    /// <summary>Their number, which includes those that the answer leaves out.</summary>
+    /// <summary>The number of its subscriptions, including those that the response omits.</summary>
     internal int SubscriptionCount { get; init; }
 
     /// <inheritdoc cref="LogReport.Unattended"/>
     internal IReadOnlyList<SubscriptionReport> Unattended { get; init; } = [];
 
-    /// <summary>Their number, which includes those that the answer leaves out.</summary>
+    /// <summary>The number of unattended subscriptions, including those that the response omits.</summary>
     internal int UnattendedCount { get; init; }
 
     /// <summary>How many of its links over a network have each kind of encryption.</summary>
@@ -95,16 +95,16 @@ public sealed record NodeStatus(string Name, string Version, string Role)
     /// <summary>The number of its topics, which includes those that the answer leaves out.</summary>
     internal int TopicCount { get; init; }
 
-    /// <summary>Its troubles, each with its remedy.</summary>
+    /// <summary>Its problems, each with a remedy.</summary>
     internal IReadOnlyList<string> Troubles { get; init; } = [];
 
     /// <summary>The fingerprints of its network secrets, the one in use first.</summary>
     internal IReadOnlyList<string> Secrets { get; init; } = [];
 
-    /// <summary>The payload with which a peer tells those who have asked it that it leaves in order.</summary>
+    /// <summary>The payload that notifies earlier requesters of a graceful shutdown.</summary>
     internal static byte[] Goodbye => new StatusPayload { IsLeaving = true }.ToByteArray();
 
-    /// <summary>The payload of the answer to a question.</summary>
+    /// <summary>Serializes this status as the response to the request with the given number.</summary>
     public byte[] ToPayload(ulong question)
     {
         var told = new StatusTold
@@ -141,9 +141,9 @@ public sealed record NodeStatus(string Name, string Version, string Role)
         return new StatusPayload { Told = told }.ToByteArray();
     }
 
-    /// <summary>Reads a message. Returns null if it is no answer.</summary>
+    /// <summary>Parses a message. Returns null if it is not a valid status response.</summary>
     /// <param name="message">The message.</param>
-    /// <param name="question">The number of the question.</param>
+    /// <param name="question">The number of the request.</param>
     public static NodeStatus? TryRead(EnvelopeBody message, out ulong question)
     {
         question = 0;

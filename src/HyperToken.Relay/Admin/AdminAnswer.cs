@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace HyperToken.Relay.Admin;
 
-/// <summary>An answer to a request, ready to be sent.</summary>
+/// <summary>An HTTP response, ready to be sent.</summary>
 /// <param name="Status">The HTTP status.</param>
 /// <param name="ContentType">The media type of the content.</param>
 /// <param name="Content">The content.</param>
@@ -11,17 +11,13 @@ internal sealed record AdminAnswer(int Status, string ContentType, byte[] Conten
 {
     private const string Json = "application/json; charset=utf-8";
 
-    /// <summary>Further headers of this answer.</summary>
     public IReadOnlyDictionary<string, string> Headers { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>Makes an answer of a record, in JSON.</summary>
     public static AdminAnswer Of(object record) => new(
         StatusCodes.Status200OK, Json, JsonSerializer.SerializeToUtf8Bytes(record, record.GetType(), JsonSerializerOptions.Web));
 
-    /// <summary>Makes an answer of text.</summary>
     public static AdminAnswer Of(string contentType, byte[] content) => new(StatusCodes.Status200OK, contentType, content);
 
-    /// <summary>Makes an answer of a refusal, in JSON.</summary>
     public static AdminAnswer Of(AdminRefusal refusal) => Of(new ErrorLine(refusal.Error)) with
     {
         Status = refusal.Status,

@@ -9,16 +9,16 @@ using Microsoft.AspNetCore.Routing;
 namespace HyperToken.Relay.Admin;
 
 /// <summary>
-/// Answers questions about a process over HTTP. <c>GET /admin</c> lists the questions; <c>/admin/NAME</c> and <c>/admin/NAME/ARGUMENT</c> answer one in
-/// JSON, and errors look like <c>{"error": "…"}</c>. <c>/metrics</c> is for Prometheus. Serve it with an <see cref="AdminServer"/>, or map it into a web
-/// application with <see cref="AdminEndpointExtensions.MapHyperTokenAdmin"/>.
+/// Answers queries about a process over HTTP. <c>GET /admin</c> lists the queries; <c>/admin/NAME</c> and <c>/admin/NAME/ARGUMENT</c>
+/// answer one in JSON, and errors look like <c>{"error": "…"}</c>. <c>/metrics</c> is for Prometheus. Serve it with an
+/// <see cref="AdminServer"/>, or map it into a web application with <see cref="AdminEndpointExtensions.MapHyperTokenAdmin"/>.
 /// </summary>
 public sealed class AdminEndpoint : IDisposable
 {
     private const string RuntimeMeter = "System.Runtime";
     private static readonly Lazy<byte[]> Page = new(ReadPage);
 
-    /// <summary>Nothing but the page itself runs in it, and it talks to this endpoint only.</summary>
+    /// <summary>The page may run only its inline script, and connect only to this endpoint.</summary>
     private static readonly Dictionary<string, string> PageHeaders = new()
     {
         ["Content-Security-Policy"] = "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; connect-src 'self'; frame-ancestors 'none'",
@@ -31,19 +31,21 @@ public sealed class AdminEndpoint : IDisposable
     private readonly MetricsCollector _metrics;
     private volatile AdminGate _gate;
 
-    /// <summary>Makes an endpoint for these questions, and for everything that the meter <see cref="PeerMetrics.MeterName"/> measures in this process.</summary>
-    /// <param name="settings">Who may ask, and how often.</param>
-    /// <param name="queries">The questions.</param>
+    /// <summary>
+    /// Creates an endpoint for these queries, and for all metrics of the meter <see cref="PeerMetrics.MeterName"/> in this process.
+    /// </summary>
+    /// <param name="settings">The access rules and rate limits.</param>
+    /// <param name="queries">The queries.</param>
     /// <param name="peer">Measures a peer, so that every request sees its latest figures. The endpoint disposes it.</param>
     /// <exception cref="AdminSettingsException">The settings are not allowed.</exception>
-    /// <exception cref="ArgumentException">Two questions have the same name.</exception>
+    /// <exception cref="ArgumentException">Two queries have the same name.</exception>
     public AdminEndpoint(AdminSettings settings, IEnumerable<IInspectionQuery> queries, PeerMetrics? peer = null)
     {
         ArgumentNullException.ThrowIfNull(settings);
         settings.Check();
         _settings = settings;
 
-        // An application may have had a question named "log", "topics" or "subscriptions" before peers had one, and keeps it.
+        // Earlier releases had no "log", "topics" or "subscriptions" query, so an application's query of such a name takes precedence.
         var isLater = queries.ToLookup(query => query is LogQuery or TopicsQuery or SubscriptionsQuery);
         _queries = isLater[false].ToDictionary(query => query.Name);
         foreach (var later in isLater[true])
@@ -65,7 +67,7 @@ public sealed class AdminEndpoint : IDisposable
         _limits.Dispose();
     }
 
-    /// <summary>Accepts the tokens of other settings from now on.</summary>
+    /// <summary>Replaces the accepted tokens.</summary>
     internal void Reload(AdminSettings settings) => _gate = new AdminGate(settings);
 
     internal void Map(IEndpointRouteBuilder routes)
@@ -76,7 +78,7 @@ public sealed class AdminEndpoint : IDisposable
         routes.Map("/admin/{query}/{argument?}", http => AnswerAsync(http, QueryAsync));
     }
 
-    /// <summary>Sends the page that shows the network. It holds no secrets: it asks for the token that its questions need.</summary>
+    /// <summary>Sends the network page. It needs no token, because it holds no data: it prompts for the token for its queries.</summary>
     private async Task ShowAsync(HttpContext http)
     {
         if (_gate.RefusePlace(http) is { } refusal)

@@ -5,8 +5,8 @@ using Microsoft.AspNetCore.Http;
 namespace HyperToken.Relay.Admin;
 
 /// <summary>
-/// Decides who may use the admin endpoint. Without a token only programs of this machine may, and no web page in its browsers: a page could reach the
-/// endpoint at loopback, or under a name of its own that points there.
+/// Authorizes requests to the admin endpoint. Without a token, only local programs are allowed. Other sites' pages in a local browser are
+/// rejected, because they could reach loopback directly or through DNS rebinding.
 /// </summary>
 internal sealed class AdminGate
 {
@@ -24,7 +24,7 @@ internal sealed class AdminGate
     public AdminRefusal? Refuse(HttpContext http) => RefusePlace(http)
         ?? (_token?.IsInHeaderOf(http.Request) == false ? new AdminRefusal(StatusCodes.Status401Unauthorized, "a token is required, as 'Authorization: Bearer TOKEN'") : null);
 
-    /// <summary>Returns why nothing is sent to where a request comes from, not even what everybody may know; null if it is allowed.</summary>
+    /// <summary>Checks only the request's address, host and origin, as for public content. Returns null if they are allowed.</summary>
     public AdminRefusal? RefusePlace(HttpContext http)
     {
         var request = http.Request;
@@ -40,7 +40,7 @@ internal sealed class AdminGate
 
     private static bool IsLocal(string host) => LocalHosts.Contains(host, StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Whether a web page sent the request. Browsers name the page's origin in most requests, and new ones say whether it differs in all others.</summary>
+    /// <summary>Browsers send <c>Origin</c> with most requests, and recent browsers send <c>Sec-Fetch-Site</c> with the rest.</summary>
     private static bool IsFromAnotherSite(IHeaderDictionary headers)
     {
         if (headers.Origin is { Count: > 0 } origin && !(Uri.TryCreate(origin, UriKind.Absolute, out var uri) && IsLocal(uri.Host)))

@@ -3,7 +3,7 @@ using HyperToken.Inspection;
 
 namespace HyperToken.Relay.Admin;
 
-/// <summary>Limits how much work the admin endpoint may cause. It refuses what is too much, and lets nothing wait.</summary>
+/// <summary>The concurrency and rate limits of the admin endpoint. Excess requests are rejected, never queued.</summary>
 internal sealed class AdminLimits : IDisposable
 {
     private readonly ConcurrencyLimiter _requests;
@@ -23,7 +23,7 @@ internal sealed class AdminLimits : IDisposable
     /// <summary>Counts a request until the result is disposed. Check whether the result was acquired: if not, there are too many.</summary>
     public RateLimitLease Enter() => _requests.AttemptAcquire();
 
-    /// <summary>Whether a question that makes other peers work may be asked now. If so, it counts.</summary>
+    /// <summary>Takes a rate-limit token if the query causes work on other peers. Returns false if no token is left.</summary>
     public bool Allows(IInspectionQuery query)
     {
         if (!query.AsksOthers)

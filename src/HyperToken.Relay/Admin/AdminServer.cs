@@ -27,10 +27,10 @@ public sealed class AdminServer : IAsyncDisposable
     /// <summary>The address of the endpoint, such as <c>http://127.0.0.1:9100/</c>.</summary>
     public Uri Address => new(_application.Urls.First());
 
-    /// <summary>Starts an endpoint that answers questions about a peer and measures it.</summary>
+    /// <summary>Starts an endpoint with the queries and metrics of a peer.</summary>
     /// <param name="settings">Where to listen, and who may ask.</param>
     /// <param name="peer">The peer.</param>
-    /// <param name="more">Further questions, such as those about a relay. Their names must differ from those about the peer.</param>
+    /// <param name="more">Further queries, such as a relay's. Their names must differ from those of the peer's queries.</param>
     /// <exception cref="AdminSettingsException">The settings are not allowed, or the address cannot be listened on.</exception>
     public static async Task<AdminServer> StartAsync(AdminSettings settings, HyperTokenPeer peer, params IReadOnlyList<IInspectionQuery> more)
     {
@@ -39,9 +39,9 @@ public sealed class AdminServer : IAsyncDisposable
         return await StartAsync(settings, [.. PeerQueries.Of(peer), .. more], await PeerMetrics.StartAsync(peer).ConfigureAwait(false)).ConfigureAwait(false);
     }
 
-    /// <summary>Starts an endpoint that answers these questions only.</summary>
+    /// <summary>Starts an endpoint that answers these queries only.</summary>
     /// <param name="settings">Where to listen, and who may ask.</param>
-    /// <param name="queries">The questions.</param>
+    /// <param name="queries">The queries.</param>
     /// <param name="peer">Measures a peer, so that every request sees its latest figures. The server disposes it.</param>
     /// <exception cref="AdminSettingsException">The settings are not allowed, or the address cannot be listened on.</exception>
     public static async Task<AdminServer> StartAsync(AdminSettings settings, IReadOnlyList<IInspectionQuery> queries, PeerMetrics? peer = null)
@@ -66,7 +66,7 @@ public sealed class AdminServer : IAsyncDisposable
         }
     }
 
-    /// <summary>Closes the port. Requests that are under way have two seconds to end.</summary>
+    /// <summary>Closes the port. Requests in flight have two seconds to complete.</summary>
     public async ValueTask DisposeAsync()
     {
         await _application.DisposeAsync().ConfigureAwait(false);

@@ -18,10 +18,12 @@ public sealed record AdminSettings
     /// <summary>The tokens that are accepted beside <see cref="Token"/>.</summary>
     internal IReadOnlyList<string> OtherTokens { get; init; } = [];
 
-    /// <summary>How many requests may be under way at once, 1 or more. Further ones are refused.</summary>
+    /// <summary>The maximum number of concurrent requests, 1 or more. Further requests are rejected.</summary>
     public int MaxRequests { get; init; } = 16;
 
-    /// <summary>How many questions a second may make other peers work, such as lookups; after a quiet time, twice as many at once. 1 or more.</summary>
+    /// <summary>
+    /// The rate limit for queries that cause work on other peers, such as lookups; 1 or more. A burst may be twice as large.
+    /// </summary>
     public int LookupsPerSecond { get; init; } = 5;
 
     /// <summary>How long an answer may take; more than zero.</summary>
@@ -34,7 +36,7 @@ public sealed record AdminSettings
     internal bool IsLoopback => IPAddress.IsLoopback(Listen.Address);
 
     /// <summary>Reads an address as <c>HOST:PORT</c>, where HOST is an IPv4 address, an IPv6 address in brackets, or <c>localhost</c>.</summary>
-    /// <exception cref="AdminSettingsException">The text is no address, or the token is missing or too weak.</exception>
+    /// <exception cref="AdminSettingsException">The text is not an address, or the token is missing or too weak.</exception>
     public static AdminSettings Parse(string listen, string? token = null)
     {
         ArgumentNullException.ThrowIfNull(listen);
@@ -59,6 +61,6 @@ public sealed record AdminSettings
             throw new AdminSettingsException("An admin endpoint that answers nothing is of no use: its limits have to be above zero.");
     }
 
-    /// <summary>Whether the text is an IPv6 address without brackets, whose last part would be taken for a port.</summary>
+    /// <summary>Whether the text ends with a port. The last group of an IPv6 address without brackets does not count as one.</summary>
     private static bool HasPort(string text) => text[0] == '[' ? text.Contains("]:", StringComparison.Ordinal) : text.Count(character => character == ':') == 1;
 }

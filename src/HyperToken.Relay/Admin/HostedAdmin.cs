@@ -6,7 +6,9 @@ using Microsoft.Extensions.Hosting;
 
 namespace HyperToken.Relay.Admin;
 
-/// <summary>Runs an <see cref="AdminServer"/> while all other hosted services run, so its place among them does not matter.</summary>
+/// <summary>
+/// Starts an <see cref="AdminServer"/> after all other hosted services and stops it before them, in any order of registration.
+/// </summary>
 internal sealed class HostedAdmin(IServiceProvider services, AdminSettings settings)
     : IHostedLifecycleService, IAsyncDisposable, IDisposable
 {
@@ -34,6 +36,6 @@ internal sealed class HostedAdmin(IServiceProvider services, AdminSettings setti
 
     public ValueTask DisposeAsync() => Interlocked.Exchange(ref _server, null)?.DisposeAsync() ?? ValueTask.CompletedTask;
 
-    /// <summary>A container that is disposed synchronously refuses services that lack this.</summary>
+    /// <summary>A service container that is disposed synchronously throws if a service is only <see cref="IAsyncDisposable"/>.</summary>
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 }

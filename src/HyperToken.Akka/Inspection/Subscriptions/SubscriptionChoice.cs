@@ -10,7 +10,7 @@ internal static class SubscriptionChoice
     private const int MaxCandidates = 10;
     private const int KeyBytes = 4;
 
-    /// <summary>Returns a word that tells a subscription from others of its name. It never changes, and needs no quotes.</summary>
+    /// <summary>Returns a key that distinguishes subscriptions of the same name. It never changes, and needs no quotes.</summary>
     public static string KeyOf(SubscriptionId id)
     {
         var parts = JsonSerializer.SerializeToUtf8Bytes<object?[]>([id.Name, id.Topic, id.IsPattern, id.IsGroup, id.Node]);
@@ -25,14 +25,14 @@ internal static class SubscriptionChoice
     /// <summary>Returns the node that a named subscription belongs to, or that runs a group.</summary>
     public static string? NodeOf(SubscriptionStatus status) => string.IsNullOrEmpty(status.Id.Node) ? status.RunsOn : status.Id.Node;
 
-    /// <summary>Leaves out those of other topics and nodes, if the command names any.</summary>
+    /// <summary>Filters by topic and node, if the command names them.</summary>
     public static SubscriptionStatus[] Narrow(IEnumerable<SubscriptionStatus> all, SubscriptionCommand command) =>
     [
         .. all.Where(each => command.Topic.Length == 0 || each.Id.Topic == command.Topic)
             .Where(each => command.Node.Length == 0 || NodeOf(each) == command.Node),
     ];
 
-    /// <exception cref="InspectionException">None fits, or several do.</exception>
+    /// <exception cref="InspectionException">No subscription matches, or several do.</exception>
     public static SubscriptionId Choose(IReadOnlyList<SubscriptionStatus> all, IReadOnlyList<string> unheard, SubscriptionCommand command)
     {
         SubscriptionStatus[] named = [.. all.Where(each => each.Id.Name == command.Name || KeyOf(each.Id) == command.Name)];
@@ -50,7 +50,7 @@ internal static class SubscriptionChoice
     }
 
     /// <summary>Finds a message by the first or the last digits of its id. A publisher's ids count up, so they begin alike.</summary>
-    /// <exception cref="InspectionException">None fits, or several do.</exception>
+    /// <exception cref="InspectionException">No message matches, or several do.</exception>
     public static FailedDelivery Choose(IEnumerable<FailedDelivery> failed, SubscriptionId subscription, string digits)
     {
         return failed.Where(each => Fits(each.Id)).DistinctBy(each => each.Id).ToArray() switch

@@ -24,7 +24,7 @@ internal sealed record SubscriptionCommand(SubscriptionVerb Verb, string Name, s
     public static SubscriptionCommand Of(SubscriptionVerb verb, Func<string, string> parameter) =>
         new(verb, parameter("name"), verb.Takes is { } takes ? parameter(takes) : "", parameter("topic"), parameter("node"));
 
-    /// <summary>Says what is wrong with the arguments, as far as that shows without asking a node. Returns null if nothing is.</summary>
+    /// <summary>Validates the arguments without asking a node. Returns the error, or null.</summary>
     public string? FindMistake(DateTimeOffset now) => Verb.Takes switch
     {
         _ when Name.Length == 0 && Verb != SubscriptionVerb.List => $"'{Verb.Name}' needs the name of a subscription or a group.",

@@ -10,14 +10,14 @@ internal static partial class SubscriptionTroubles
     /// <summary>One or two failures are routine: a database restarts, or a member leaves.</summary>
     private const int AttemptsOfTrouble = 3;
 
-    /// <summary>A status has room for 8 troubles of 400 characters, and those of the host need some of it.</summary>
+    /// <summary>A status holds at most 8 problems of 400 characters, including those of the host.</summary>
     private const int MaxSentences = 5, MaxNameLength = 40;
 
-    /// <summary>Returns those that have a backlog and nobody to handle it, whether they are open on this node or run nowhere.</summary>
+    /// <summary>Returns the subscriptions with a backlog and no subscriber, whether they are open on this node or run nowhere.</summary>
     public static IEnumerable<SubscriptionReport> Unattended(LogReport log) =>
         log.Subscriptions.Concat(log.Unattended).Where(IsUnattended);
 
-    /// <summary>Returns a sentence for each trouble, the worst first.</summary>
+    /// <summary>Returns a sentence for each problem, the worst first.</summary>
     /// <param name="log">The log's report.</param>
     /// <param name="whyStuck">The cause and the remedy for a stuck subscription, if the program knows them.</param>
     public static IReadOnlyList<string> Of(LogReport log, string? whyStuck = null)

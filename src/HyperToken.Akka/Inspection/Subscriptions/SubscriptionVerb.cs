@@ -31,7 +31,7 @@ internal sealed record SubscriptionVerb(string Name, string Does)
     /// <summary><see cref="Id"/>, <see cref="Since"/>, or null if the subscription is all that it needs.</summary>
     public string? Takes { get; private init; }
 
-    /// <summary>Whether it does more than look, and so needs the permission for changes.</summary>
+    /// <summary>Whether the verb changes state, and so needs the permission for changes.</summary>
     public bool IsChange { get; private init; }
 
     public static SubscriptionVerb? Find(string name) => All.FirstOrDefault(verb => verb.Name == name);

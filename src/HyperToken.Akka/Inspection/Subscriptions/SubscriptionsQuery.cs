@@ -26,7 +26,7 @@ internal sealed class SubscriptionsQuery(HyperTokenPeer peer) : IInspectionQuery
         : throw new InspectionException($"'{argument}' is no verb here; 'hypertoken {Name}' has {SubscriptionVerb.Names}.");
 
     /// <returns>A record for System.Text.Json.</returns>
-    /// <exception cref="InspectionException">The arguments make no sense, or the command was refused.</exception>
+    /// <exception cref="InspectionException">The arguments are invalid, or the command was rejected.</exception>
     public async Task<object> RunAsync(SubscriptionCommand command, CancellationToken stop)
     {
         var now = peer.Extension.Clock.Calendar.GetUtcNow();

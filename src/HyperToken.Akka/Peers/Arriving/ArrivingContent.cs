@@ -1,6 +1,6 @@
 namespace HyperToken.Peers.Arriving;
 
-/// <summary>What has arrived of a large message. The peer's actor adds to it, and any number of threads may read.</summary>
+/// <summary>The received parts of a large message. The peer's actor adds parts, and any number of threads may read.</summary>
 internal sealed class ArrivingContent
 {
     private readonly Lock _lock = new();
@@ -42,8 +42,8 @@ internal sealed class ArrivingContent
     }
 
     /// <summary>Waits for the bytes at a position, which is 0 or the end of what was read before.</summary>
-    /// <returns>These bytes and some that follow; none at the end of the message.</returns>
-    /// <exception cref="IOException">They will never arrive.</exception>
+    /// <returns>One or more bytes from that position; empty at the end of the message.</returns>
+    /// <exception cref="IOException">The bytes will never arrive.</exception>
     public async ValueTask<ReadOnlyMemory<byte>> ReadAsync(int position, CancellationToken stop)
     {
         while (true)

@@ -9,7 +9,7 @@ internal sealed class ArrivingMessages
 {
     private readonly Dictionary<MessageId, ArrivingContent> _contents = [];
 
-    /// <summary>Adds a part. If it is the first of its message, the subscribers are told of the message.</summary>
+    /// <summary>Adds a part. The first part of a message announces the message to the subscribers.</summary>
     public void Add(PartReceived part, IReadOnlyCollection<IActorRef> subscribers)
     {
         if (!_contents.TryGetValue(part.Id, out var content))
@@ -32,14 +32,14 @@ internal sealed class ArrivingMessages
             content.Complete(message.Payload);
     }
 
-    /// <summary>A message will never be complete.</summary>
+    /// <summary>Fails the readers of a message that will never be complete.</summary>
     public void GiveUp(in MessageId id)
     {
         if (_contents.Remove(id, out var content))
             content.Fail("The rest of the message cannot be found.");
     }
 
-    /// <summary>The peer crashes or stops, and gets nothing more.</summary>
+    /// <summary>Fails all readers, because the peer has crashed or stopped.</summary>
     public void FailAll(string reason)
     {
         foreach (var content in _contents.Values)

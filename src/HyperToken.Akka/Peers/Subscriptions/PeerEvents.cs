@@ -7,18 +7,18 @@ using HyperToken.Overlay.Supernode;
 
 namespace HyperToken.Peers;
 
-/// <summary>Something that a subscriber of a peer is told. Events stay within the process.</summary>
+/// <summary>An event that a peer sends to its subscribers. Events stay within the process.</summary>
 public interface IPeerEvent : INoSerializationVerificationNeeded;
 
 /// <summary>A message for this peer or for everybody has arrived. Each arrives once.</summary>
 /// <param name="Id">The message.</param>
-/// <param name="Body">Who sent it, and what.</param>
+/// <param name="Body">Its sender and content.</param>
 /// <param name="Hops">How many hops it made, 1 or more.</param>
 public sealed record MessageReceived(MessageId Id, EnvelopeBody Body, int Hops) : IPeerEvent;
 
 /// <summary>
-/// The first part of a large message for everybody has arrived. The others come in any order, within moments or minutes. <see cref="MessageReceived"/> follows
-/// when all are there, whether somebody reads the content or not.
+/// The first part of a large broadcast has arrived. The other parts arrive in any order, which may take minutes.
+/// <see cref="MessageReceived"/> follows when the message is complete, whether or not the content is read.
 /// </summary>
 /// <param name="Id">The message.</param>
 /// <param name="Origin">The peer that published it.</param>
@@ -30,13 +30,16 @@ public sealed record MessageReceived(MessageId Id, EnvelopeBody Body, int Hops) 
 /// </param>
 public sealed record MessageArriving(MessageId Id, PeerId Origin, string Type, int Length, Stream Content) : IPeerEvent;
 
-/// <summary>Somebody has claimed two values for the same key, or two authors have claimed it. Every peer hears of it, once for the same two claims.</summary>
-/// <param name="First">The one claim.</param>
-/// <param name="Second">The other. Neither is the true one: the application decides.</param>
+/// <summary>
+/// An author has claimed two values for the same key, or two authors have claimed it. Every peer raises this event once for each pair of
+/// claims.
+/// </summary>
+/// <param name="First">One of the claims.</param>
+/// <param name="Second">The other claim. Neither takes precedence: the application decides.</param>
 public sealed record ClaimsContradicted(Claim First, Claim Second) : IPeerEvent;
 
 /// <summary>The peer's neighbourhood has changed.</summary>
-/// <param name="Contact">Whom it concerns.</param>
+/// <param name="Contact">The neighbour.</param>
 /// <param name="Change">What happened.</param>
 public sealed record MembershipChanged(Contact Contact, MembershipChange Change) : IPeerEvent;
 
@@ -45,9 +48,9 @@ public sealed record MembershipChanged(Contact Contact, MembershipChange Change)
 public sealed record PeerRoleChanged(PeerRole Role) : IPeerEvent;
 
 /// <summary>The peer follows another strategy from now on.</summary>
-/// <param name="From">The one before; <see cref="RoutingStrategy.Auto"/> where it had not chosen yet.</param>
-/// <param name="To">The one it follows.</param>
-/// <param name="NetworkSize">For how many peers it was chosen; 0 where the application chose.</param>
+/// <param name="From">The previous strategy; <see cref="RoutingStrategy.Auto"/> if the peer had not chosen one yet.</param>
+/// <param name="To">The new strategy.</param>
+/// <param name="NetworkSize">The network size that caused the switch; 0 if the application requested it.</param>
 public sealed record PeerStrategyChanged(RoutingStrategy From, RoutingStrategy To, int NetworkSize) : IPeerEvent;
 
 /// <summary>A change of a peer's neighbourhood.</summary>
@@ -66,13 +69,13 @@ public enum MembershipChange
     LinkClosed,
 }
 
-/// <summary>The application has broadcast a message. Only the peer's companions hear of it.</summary>
+/// <summary>The application has broadcast a message. Only the peer's companions receive this event.</summary>
 /// <param name="Type">The kind of message.</param>
 /// <param name="Payload">The content.</param>
 internal sealed record OwnBroadcast(string Type, ReadOnlyMemory<byte> Payload) : IPeerEvent;
 
-/// <summary>The link to a neighbour broke without a last word. Only the peer's companions hear of it.</summary>
+/// <summary>The link to a neighbour broke without a goodbye. Only the peer's companions receive this event.</summary>
 internal sealed record LinkBroken(Contact Contact) : IPeerEvent;
 
-/// <summary>A neighbour has said goodbye, or that it is no supernode any more. Only the peer's companions hear of it.</summary>
+/// <summary>A neighbour has left, or has stepped down as a supernode. Only the peer's companions receive this event.</summary>
 internal sealed record NeighbourLeft(Contact Contact) : IPeerEvent;

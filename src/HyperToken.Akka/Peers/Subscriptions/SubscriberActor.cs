@@ -3,7 +3,7 @@ using Akka.Event;
 
 namespace HyperToken.Peers;
 
-/// <summary>Calls a method of the application for every event, away from the peer's own actor. Stops with its peer.</summary>
+/// <summary>Calls the application's handler for every event, outside the peer's actor. Stops with its peer.</summary>
 internal sealed class SubscriberActor : UntypedActor
 {
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -58,8 +58,8 @@ internal sealed class SubscriberActor : UntypedActor
     }
 
     /// <summary>
-    /// Keeps the application's own code off this actor's thread. A handler often completes a task for which the program waits, and the program may
-    /// then end its actor system, which would wait for this actor. Where .NET finds a context of its own type, it continues such code elsewhere.
+    /// Keeps the application's continuations off this actor's thread. A handler often completes a task, whose continuation may terminate
+    /// the actor system and so wait for this actor. .NET does not inline continuations under a custom synchronization context.
     /// </summary>
     private sealed class HandlerContext : SynchronizationContext
     {

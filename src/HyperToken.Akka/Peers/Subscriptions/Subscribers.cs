@@ -8,7 +8,9 @@ using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Peers;
 
-/// <summary>The actors that a peer tells of messages and other events. Only the peer's actor uses it, and it outlives that actor's crashes.</summary>
+/// <summary>
+/// The actors that receive a peer's messages and events. Only the peer's actor uses this class, which outlives its crashes.
+/// </summary>
 internal sealed class Subscribers
 {
     private readonly Dictionary<IActorRef, Subscriber> _all = [];
@@ -56,7 +58,7 @@ internal sealed class Subscribers
         }
     }
 
-    /// <summary>Tells everybody of an event, after the messages that came before it.</summary>
+    /// <summary>Sends an event to all subscribers, after the messages that preceded it.</summary>
     public void Tell(IPeerEvent happened)
     {
         Flush();
@@ -64,7 +66,7 @@ internal sealed class Subscribers
             actor.Tell(subscriber.Wrap(happened));
     }
 
-    /// <summary>Tells the peer's companions of an event that the application does not know.</summary>
+    /// <summary>Sends an internal event to the peer's companions.</summary>
     public void TellCompanions(IPeerEvent happened)
     {
         foreach (var (actor, subscriber) in _all)
@@ -74,7 +76,7 @@ internal sealed class Subscribers
         }
     }
 
-    /// <summary>Tells the peer's companions what the application has broadcast.</summary>
+    /// <summary>Notifies the peer's companions of a broadcast by the application.</summary>
     public void TellOwn(string type, ReadOnlyMemory<byte> payload)
     {
         if (type is TopicMessage.MessageType or RelayComponent.MessageType or StatusQuestion.MessageType or ClaimConflict.MessageType)
@@ -98,7 +100,7 @@ internal sealed class Subscribers
 }
 
 /// <summary>Which messages a subscriber gets, and how. By default: those for the application, one by one.</summary>
-/// <param name="IsCompanion">Whether it belongs to the peer, like a relay, and also gets what is not for the application.</param>
+/// <param name="IsCompanion">Whether the subscriber belongs to the peer, like a relay, and also receives internal messages.</param>
 /// <param name="WantsBatches">Whether it gets a <see cref="MessagesReceived"/> in place of each <see cref="MessageReceived"/>.</param>
 /// <param name="OnlyType">The only type of message that it gets, or null.</param>
 internal readonly record struct Interest(bool IsCompanion = false, bool WantsBatches = false, string? OnlyType = null)
@@ -109,12 +111,12 @@ internal readonly record struct Interest(bool IsCompanion = false, bool WantsBat
     public static bool IsOfCompanions(string type, string? clientId) => !MessageFilter.IsForApplication(type, clientId);
 }
 
-/// <summary>An event for one of the peer's own actors, which may stop before the peer. The application misses nothing then.</summary>
+/// <summary>Wraps an event for a companion. A companion may stop before its peer, and that must not log dead letters.</summary>
 internal sealed record CompanionEvent(IPeerEvent Event) : IInternalMessage
 {
     /// <summary>Returns the event in a message, or the message if it is something else.</summary>
     public static object Unwrap(object message) => message is CompanionEvent wrapped ? wrapped.Event : message;
 }
 
-/// <summary>The messages that one read of a link has brought.</summary>
+/// <summary>The messages from one read of a link.</summary>
 internal sealed record MessagesReceived(List<(EnvelopeBody Body, int Hops)> Messages) : IInternalMessage;

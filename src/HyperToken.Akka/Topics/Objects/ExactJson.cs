@@ -8,8 +8,8 @@ using Newtonsoft.Json.Serialization;
 namespace HyperToken.Topics;
 
 /// <summary>
-/// Writes JSON that Akka.NET's own serializer reads, and mends what that writes wrongly: many collections (<see cref="JsonCollections"/>),
-/// and values such as a <see cref="Guid"/> in a field of type <c>object</c>, which come back as strings.
+/// Writes JSON for Akka.NET's own serializer to read. It fixes the values that do not survive that serializer's round trip: many
+/// collections (<see cref="JsonCollections"/>), and values such as a <see cref="Guid"/> in a field of type <c>object</c>.
 /// </summary>
 internal static class ExactJson
 {
@@ -81,11 +81,14 @@ internal static class ExactJson
                 serializer.Serialize(writer, value);
         }
 
-        /// <summary>Left to itself, Json.NET would take a second converter for the same value as a loop.</summary>
+        /// <summary>Finds the converter explicitly: Json.NET would report a second converter for one value as a reference loop.</summary>
         private static JsonConverter? ConverterOf(Type type, JsonSerializer serializer) =>
             Contracts.ResolveContract(type).Converter ?? serializer.Converters.FirstOrDefault(each => each.CanConvert(type)) ?? Contracts.ResolveContract(type).InternalConverter;
 
-        /// <summary>Json.NET writes arrays of bytes in this form, and reads it for all simple types. It would make a local time of an ISO date.</summary>
+        /// <summary>
+        /// Json.NET writes byte arrays in this form, and reads it for all simple types. Dates avoid the ISO format, which it converts to
+        /// local time.
+        /// </summary>
         private static void WriteWithType(JsonWriter writer, object value)
         {
             writer.WriteStartObject();

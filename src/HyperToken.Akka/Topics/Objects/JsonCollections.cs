@@ -15,7 +15,7 @@ internal static class JsonCollections
 {
     private static readonly Type[] Stacks = [typeof(Stack<>), typeof(ConcurrentStack<>), typeof(ImmutableStack<>)];
 
-    /// <summary>Types that no reader can create, and what fits every interface that they can stand behind.</summary>
+    /// <summary>Maps types that cannot be deserialized to substitutes that implement the same interfaces.</summary>
     private static readonly Dictionary<Type, Func<Type[], Type>> Substitutes = new()
     {
         [typeof(FrozenDictionary<,>)] = arguments => typeof(Dictionary<,>).MakeGenericType(arguments),
@@ -49,7 +49,7 @@ internal static class JsonCollections
 
     private static bool Is(Type type, Type definition) => type.IsGenericType && type.GetGenericTypeDefinition() == definition;
 
-    /// <summary>Whether a type stands behind a collection expression, a query, or the keys or values of a dictionary.</summary>
+    /// <summary>Whether a type implements a collection expression, a LINQ query, or the keys or values of a dictionary.</summary>
     private static bool IsView(Type type) =>
         (!type.IsVisible && (type.Name.StartsWith('<') || type.Namespace == typeof(Enumerable).Namespace))
         || (type.IsNested && type.Namespace?.StartsWith("System.Collections.", StringComparison.Ordinal) is true);

@@ -5,8 +5,8 @@ using Newtonsoft.Json;
 namespace HyperToken.Topics;
 
 /// <summary>
-/// Replaces the names of types in finished JSON. That leaves the settings of Akka.NET's serializer alone, and an application's
-/// <c>SerializationBinder</c> goes on deciding about the .NET names.
+/// Replaces type names in serialized JSON. The settings of Akka.NET's serializer stay unchanged, and an application's
+/// <c>SerializationBinder</c> still sees the .NET names.
 /// </summary>
 internal static partial class JsonTypeNames
 {

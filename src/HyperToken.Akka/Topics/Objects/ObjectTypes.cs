@@ -6,7 +6,7 @@ using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Topics;
 
-/// <summary>Names the type of an object for people, without reading the object. It accepts any bytes.</summary>
+/// <summary>Finds a display name for an object's type without deserializing the object. It accepts any bytes.</summary>
 internal static partial class ObjectTypes
 {
     private const int MaxLength = 200;
@@ -16,7 +16,7 @@ internal static partial class ObjectTypes
 
     private static readonly TypeNameParseOptions Parsing = new() { MaxNodes = 100 };
 
-    /// <summary>Returns a short, printable name without assemblies. It is the name in the message, so a stable name stays one.</summary>
+    /// <summary>Returns a short, printable name without assemblies. Stable names are not translated.</summary>
     public static string NameOf(TopicMessage message) => FindName(message) ?? $"unknown, of serializer {message.SerializerId}";
 
     /// <summary>Like <see cref="NameOf"/>, but returns null if the message names no type.</summary>

@@ -5,8 +5,8 @@ using Akka.Serialization;
 namespace HyperToken.Topics;
 
 /// <summary>
-/// Finds an object's serializer, whatever was sent before. Akka.NET remembers its choice for each type, and then takes it for a binding:
-/// once a base class has travelled as JSON, a subclass may do so too, although one of its interfaces is bound to another serializer.
+/// Finds an object's serializer regardless of earlier messages. Akka.NET caches its choice for each type and treats the cache as bindings.
+/// Once a base class was serialized as JSON, a subclass may be too, although one of its interfaces is bound to another serializer.
 /// </summary>
 internal sealed class SerializerChoice(ExtendedActorSystem system)
 {

@@ -9,13 +9,13 @@ using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Topics;
 
-/// <summary>Makes objects of the messages of topics. Any thread may call it.</summary>
+/// <summary>Deserializes topic messages. Any thread may call it.</summary>
 internal sealed class TopicReader(ExtendedActorSystem system)
 {
-    /// <summary>How much of a text from elsewhere to log.</summary>
+    /// <summary>The maximum length of remote text in a log line.</summary>
     private const int MaxLogged = 200;
 
-    /// <summary>Each type is a line in the log and a series of a metric. Further ones count together.</summary>
+    /// <summary>Each type adds a log line and a metric series, so further types share one counter.</summary>
     private const int MaxTypes = 64;
 
     private readonly ILoggingAdapter _log = Logging.GetLogger(system, typeof(TopicReader));
@@ -27,7 +27,7 @@ internal sealed class TopicReader(ExtendedActorSystem system)
     /// <summary>The numbers of objects that no serializer of this node could read.</summary>
     public IReadOnlyList<KeyValuePair<string, long>> UnreadableByType => _unreadable.ToArray();
 
-    /// <summary>Reads an object. One that this node cannot read costs its subscribers that object, and nobody anything else.</summary>
+    /// <summary>Deserializes an object. On failure it logs and counts the object, and returns null.</summary>
     public (object Content, IActorRef? Sender)? Read(TopicMessage message)
     {
         try
@@ -50,13 +50,13 @@ internal sealed class TopicReader(ExtendedActorSystem system)
             : content;
     }
 
-    /// <summary>The content has an array of its own, unless it comes from somewhere else than the network.</summary>
+    /// <summary>Avoids a copy if the content fills its array, as content from the network does.</summary>
     private static byte[] ArrayOf(ReadOnlyMemory<byte> content) =>
         MemoryMarshal.TryGetArray(content, out var array) && array is { Offset: 0, Array: { } whole } && whole.Length == array.Count ? whole : content.ToArray();
 
     private static string Shorten(string text) => text.Length <= MaxLogged ? text : $"{text[..MaxLogged]}…";
 
-    /// <summary>The askers of earlier versions have no inbox, and get their answers as any actor does.</summary>
+    /// <summary>Requesters of earlier releases have no inbox, and receive responses as ordinary actor messages.</summary>
     private IActorRef? SenderOf(TopicMessage message)
     {
         // An actor system without Akka.Remote cannot be answered, and Akka.Remote would log a warning for each of its objects.

@@ -8,7 +8,7 @@ using Serialization = Akka.Serialization.Serialization;
 
 namespace HyperToken.Topics;
 
-/// <summary>Makes messages of the objects of topics. Any thread may call it.</summary>
+/// <summary>Serializes objects into topic messages. Any thread may call it.</summary>
 internal sealed class TopicWriter(ExtendedActorSystem system)
 {
     private readonly PeerClock _clock = HyperTokenExtension.For(system).Clock;
@@ -18,7 +18,7 @@ internal sealed class TopicWriter(ExtendedActorSystem system)
     /// <summary>Returns the stamp of a message, or a new one if its publisher runs an earlier version.</summary>
     public ObjectStamp StampOf(TopicMessage message) => message.Stamp.Id == 0 ? NextStamp() : message.Stamp;
 
-    /// <summary>Returns the payload. It names the current span, if anybody wants traces.</summary>
+    /// <summary>Returns the payload. It includes the current span's id if tracing is on.</summary>
     public byte[] Write(string topic, object message, IActorRef? sender, bool isSelective)
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);

@@ -3,7 +3,7 @@ using HyperToken.Overlay.Topics;
 
 namespace HyperToken.Topics;
 
-/// <summary>Receives the parts that a <see cref="RemoteAsker"/> sends, and hands the whole answers to the question's sender.</summary>
+/// <summary>Reassembles the parts that a <see cref="RemoteAsker"/> sends, and passes complete responses to the requester.</summary>
 internal sealed class AnswerInbox(ExtendedActorSystem system, TopicReader reader, IActorRef asker) : MinimalActorRef
 {
     private const string Mark = "hypertoken-question-";
@@ -15,7 +15,7 @@ internal sealed class AnswerInbox(ExtendedActorSystem system, TopicReader reader
 
     public override IActorRefProvider Provider => system.Provider;
 
-    /// <summary>Why an answer has not arrived, or null if nothing is known of one.</summary>
+    /// <summary>Why a response was lost, or null if no loss is known.</summary>
     public string? Loss
     {
         get
@@ -25,7 +25,7 @@ internal sealed class AnswerInbox(ExtendedActorSystem system, TopicReader reader
         }
     }
 
-    /// <summary>Returns a path for the sender of a question. Its name tells other nodes that it has an inbox.</summary>
+    /// <summary>Returns a path for a requester. Its name shows other nodes that the requester has an inbox.</summary>
     public static ActorPath NewAskerPath(IActorRefProvider provider)
     {
         var unique = provider.TempPath();

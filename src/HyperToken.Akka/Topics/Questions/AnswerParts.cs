@@ -4,13 +4,13 @@ using System.Text;
 namespace HyperToken.Topics;
 
 /// <summary>
-/// Cuts an answer into arrays of bytes that fit into Akka.Remote's frames, and joins them again. Each part starts with the answer's id, its
-/// length, and the part's offset. A length of -1 stands for a text that says why the answer was not sent.
+/// Splits a response into parts that fit into Akka.Remote's frames, and reassembles them. Each part starts with the response's id, its
+/// length, and the part's offset. A length of -1 marks a text that says why the response was not sent.
 /// </summary>
-/// <param name="maxBytes">The length of the longest answer.</param>
+/// <param name="maxBytes">The maximum length of a response.</param>
 internal sealed class AnswerParts(int maxBytes)
 {
-    /// <summary>Akka.Remote allows no frame size below 32,000 bytes, and the paths of both actors need room too.</summary>
+    /// <summary>Akka.Remote allows no frame size below 32,000 bytes, and a frame also holds the paths of both actors.</summary>
     private const int PartBytes = 24 << 10;
 
     private const int HeaderBytes = sizeof(long) + (2 * sizeof(int));
@@ -18,13 +18,12 @@ internal sealed class AnswerParts(int maxBytes)
     private const int MaxReasonLength = 1000;
     private const int MaxUnfinished = 1024;
 
-    /// <summary>The unfinished answers to one question may take as much memory as so many of the longest.</summary>
+    /// <summary>The memory limit for the incomplete responses to one request, as a multiple of the maximum length.</summary>
     private const int MaxLongest = 16;
 
     private readonly Dictionary<long, (byte[] Bytes, int Filled)> _unfinished = [];
     private long _reserved;
 
-    /// <summary>Whether an answer has begun to arrive, and has not ended.</summary>
     public bool HasUnfinished => _unfinished.Count > 0;
 
     public static IEnumerable<byte[]> Split(byte[] answer)
@@ -37,8 +36,8 @@ internal sealed class AnswerParts(int maxBytes)
     public static byte[] Refusal(string reason) =>
         PartOf(id: 0, Refused, offset: 0, Encoding.UTF8.GetBytes(reason[..Math.Min(reason.Length, MaxReasonLength)]));
 
-    /// <summary>Returns the answer if this is its last part, otherwise null.</summary>
-    /// <exception cref="InvalidDataException">The answer is lost. The message says why.</exception>
+    /// <summary>Returns the response if this is its last part, otherwise null.</summary>
+    /// <exception cref="InvalidDataException">The response is lost. The message says why.</exception>
     public byte[]? Add(ReadOnlySpan<byte> part)
     {
         if (part.Length < HeaderBytes)
@@ -53,7 +52,7 @@ internal sealed class AnswerParts(int maxBytes)
         if (offset == 0)
             Begin(id, length);
 
-        // Ignore the rest of an answer that has been reported as lost.
+        // Ignore the rest of a response that has been reported as lost.
         if (!_unfinished.Remove(id, out var answer))
             return null;
 

@@ -3,8 +3,8 @@ using Akka.Actor;
 namespace HyperToken.Topics;
 
 /// <summary>
-/// Collects the answers to a question. It is the question's sender, and stays until the time is over: unlike the sender of an <c>Ask</c>,
-/// it expects more than one answer, and makes no dead letters of those that come second.
+/// Acts as the sender of a request, and collects responses until the time-out. Unlike with <c>Ask</c>, responses after the first do not
+/// become dead letters.
 /// </summary>
 internal sealed class Answers<T> : MinimalActorRef
 {
@@ -14,7 +14,7 @@ internal sealed class Answers<T> : MinimalActorRef
     private readonly List<T> _all = [];
     private readonly TaskCompletionSource<T> _first = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>The last answer of another type.</summary>
+    /// <summary>The last response of another type.</summary>
     private object? _other;
 
     public Answers(ExtendedActorSystem system, TopicReader reader, TimeSpan limit)
@@ -32,13 +32,13 @@ internal sealed class Answers<T> : MinimalActorRef
 
     public override IActorRefProvider Provider { get; }
 
-    /// <summary>Never ends if nobody answers.</summary>
+    /// <summary>Never completes if no response arrives.</summary>
     public Task<T> First => _first.Task;
 
-    /// <summary>Ends when the time is over.</summary>
+    /// <summary>Completes at the time-out.</summary>
     public Task<IReadOnlyList<T>> All { get; }
 
-    /// <summary>What else has come, as sentences for the message of a time-out.</summary>
+    /// <summary>Describes lost responses and responses of other types, for the message of a time-out.</summary>
     public string Remarks =>
         (_other is { } other ? $" One has answered {other}." : "") + (_inbox.Loss is { } loss ? $" An answer is lost: {loss}" : "");
 

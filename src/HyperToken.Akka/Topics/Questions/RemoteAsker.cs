@@ -4,8 +4,8 @@ using Akka.Dispatch.SysMsg;
 namespace HyperToken.Topics;
 
 /// <summary>
-/// The sender of a question from another node, as subscribers see it. It writes an answer as topics write their objects, and sends it in
-/// parts, because Akka.Remote drops a message that exceeds its frame size.
+/// The sender of a request from another node, as subscribers see it. It serializes a response like a topic message, and sends it in parts,
+/// because Akka.Remote drops a message that exceeds its frame size.
 /// </summary>
 internal sealed class RemoteAsker(ExtendedActorSystem system, TopicWriter writer, IInternalActorRef asker, string topic) : MinimalActorRef
 {

@@ -97,12 +97,12 @@ internal sealed class MetricsCollector : IDisposable
     {
         public string Name => name;
 
-        /// <summary>Whether every observation brings all values anew.</summary>
+        /// <summary>Whether the instrument is observable, so that each collection replaces all values.</summary>
         public bool IsObserved => isObserved;
 
         public Dictionary<string, double> Values { get; } = [];
 
-        /// <summary>Returns the type for Prometheus, or null for an instrument that is not collected.</summary>
+        /// <summary>Returns an empty series, or null for an instrument that is not collected.</summary>
         public static Series? For(Instrument instrument)
         {
             var kind = instrument.GetType().Name.Split('`')[0];
