@@ -42,20 +42,15 @@ public sealed class SeedKeeper : IAsyncDisposable
     private static readonly TimeSpan CheckAtLeastEvery = TimeSpan.FromMinutes(10);
     private readonly HyperTokenPeer _peer;
     private readonly ILoggingAdapter _log;
-
-    /// <summary>For log lines that duplicate an <see cref="ISeedEvent"/>.</summary>
-    private readonly ILoggingAdapter _eventLog;
+    private readonly SeedReporter _reporter;
     private readonly SeedAddresses _addresses;
     private readonly SavedContacts? _saved;
-    private readonly Action<ISeedEvent>? _report;
     private readonly PeerClock _clock = new();
     private readonly DialBackoff _backoff = new(MaxAddresses, NewRandom()) { Limit = DialAtLeastEvery };
     private readonly DialBackoff _checks = new(MaxAddresses, NewRandom()) { Limit = CheckAtLeastEvery };
     private readonly Dictionary<string, Contact> _seeds = [];
     private readonly FailedMembers _failedMembers = new();
     private readonly HashSet<string> _own = [];
-    private readonly HashSet<string> _warned = [];
-    private readonly HashSet<string> _fileWarnings = [];
     private readonly CancellationTokenSource _stop;
     private readonly CancellationToken _stopping;
     private readonly TaskCompletionSource<JoinCompleted> _tried = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -63,25 +58,21 @@ public sealed class SeedKeeper : IAsyncDisposable
     private Task? _beginning;
     private Instant _lookAt;
     private bool _hasJoined;
-    private bool _isInNetwork;
-    private bool _wasInNetwork;
-    private string? _lastFailure;
     private volatile bool _isDisposed;
 
     private SeedKeeper(HyperTokenPeer peer, SeedOptions options, SavedContacts? saved)
     {
         _peer = peer;
         _log = Logging.GetLogger(peer.Extension.System, typeof(SeedKeeper));
-        _eventLog = options.OnlyReports ? NoLogger.Instance : _log;
+        _reporter = new SeedReporter(peer, options, saved, _log);
         _addresses = new SeedAddresses(options.Sources);
         _saved = saved;
-        _report = options.Report;
         _own.Add(peer.Contact.Address);
         _peer.Obstacle = options.Sources.Count > 0 || saved?.Addresses.Count > 0 ? NotTriedYet : null;
         _stop = CancellationTokenSource.CreateLinkedTokenSource(peer.Stopped);
         _stopping = _stop.Token;
         if (saved?.Warning is { } warning)
-            WarnOnce(warning);
+            _reporter.WarnOnce(warning);
 
         _running = Task.Run(RunAsync);
     }
@@ -148,19 +139,23 @@ public sealed class SeedKeeper : IAsyncDisposable
         var isAlone = IsAlone(known);
         if (isAlone)
         {
+            var level = _addresses.AreMembers ? LogLevel.InfoLevel : LogLevel.WarningLevel;
             if (_hasJoined)
-                _log.Log(_addresses.AreMembers ? LogLevel.InfoLevel : LogLevel.WarningLevel, cause: null, "Peer {Peer} has lost every other peer and looks for its network again", _peer.Id.ShortId);
+                _log.Log(level, cause: null, "Peer {Peer} has lost every other peer and looks for its network again", _peer.Id.ShortId);
 
-            _hasJoined = _isInNetwork = false;
+            _hasJoined = false;
+            _reporter.OnContactsLost();
             _seeds.Clear();
         }
         else
         {
-            NoteInNetwork();
+            _reporter.OnConnected();
             ForgetLostSeeds(known);
         }
 
-        var named = await _addresses.FindAsync(isAlone, _clock.Now, message => Report(message, LookEvery), WarnOnce, _stopping).ConfigureAwait(false);
+        var named = await _addresses
+            .FindAsync(isAlone, _clock.Now, message => _reporter.OnFailed(message, LookEvery), _reporter.WarnOnce, _stopping)
+            .ConfigureAwait(false);
         _failedMembers.KeepOnly(named);
         await JoinThroughAsync(named).ConfigureAwait(false);
         if (isAlone && !_hasJoined && _saved is not null)
@@ -169,29 +164,10 @@ public sealed class SeedKeeper : IAsyncDisposable
             BeginAlone();
         if (!isAlone && _saved is not null)
             await SaveAsync(_saved, known).ConfigureAwait(false);
-        if (!_isInNetwork)
-            NoteAlone(isFirst: _addresses.HaveAnswered && named.All(HasNoOtherPeer));
+        if (!_reporter.IsInNetwork)
+            _reporter.OnAlone(isFirst: _addresses.HaveAnswered && named.All(HasNoOtherPeer));
 
         _tried.TrySetResult(new JoinCompleted(0, 0, 0));
-    }
-
-    /// <summary>The peer has joined others, or others have joined it.</summary>
-    private void NoteInNetwork()
-    {
-        _isInNetwork = _wasInNetwork = true;
-        _peer.Obstacle = _peer.WhyAlone = null;
-    }
-
-    /// <param name="isFirst">Whether the sources name no other peer.</param>
-    private void NoteAlone(bool isFirst)
-    {
-        var what = _wasInNetwork ? "It has lost every other peer." : "It has reached none of the peers through which it should join.";
-        var why = $"{what} {_lastFailure}".TrimEnd();
-        _peer.WhyAlone = isFirst && !_wasInNetwork && _saved is not { Addresses.Count: > 0 } ? null : why;
-
-        // A ready peer stays ready: if all others are gone, load balancers must not drop the last running relay.
-        if (_peer.Obstacle is not null)
-            _peer.Obstacle = isFirst ? null : why;
     }
 
     /// <summary>
@@ -218,7 +194,8 @@ public sealed class SeedKeeper : IAsyncDisposable
     private async Task JoinThroughAsync(IEnumerable<string> addresses)
     {
         var now = _clock.Now;
-        var open = new Queue<string>(addresses.Where(address => !_seeds.ContainsKey(address) && !_own.Contains(address) && _backoff.MayDial(address, now)));
+        var open = new Queue<string>(
+            addresses.Where(address => !_seeds.ContainsKey(address) && !_own.Contains(address) && _backoff.MayDial(address, now)));
         var joinedThrough = _seeds.Count;
         var first = MaxSeeds - _seeds.Count;
         var atOnce = MaxSeeds;
@@ -280,17 +257,14 @@ public sealed class SeedKeeper : IAsyncDisposable
         }
 
         _hasJoined = true;
-        NoteInNetwork();
-        _warned.Clear();
-        _eventLog.Info("Peer {Peer} has joined its network through {Address}; peers found: {Contacts}", _peer.Id.ShortId, address, joined.Contacts);
-        _report?.Invoke(new SeedJoined(address, joined.Contacts));
+        _reporter.OnJoined(address, joined.Contacts);
         _tried.TrySetResult(joined);
         return true;
     }
 
     /// <summary>
-    /// Joins through all bootstrap peers that have answered. A leaf waits until one of them accepts it; if they all go away meanwhile, this returns
-    /// null, and the keeper looks for others.
+    /// Joins through all bootstrap peers that have answered. A leaf waits until one of them accepts it; if they all go away meanwhile, this
+    /// returns null, and the keeper looks for others.
     /// </summary>
     private async Task<JoinCompleted?> JoinThroughAllAsync()
     {
@@ -336,7 +310,7 @@ public sealed class SeedKeeper : IAsyncDisposable
         if (_addresses.IsMember(address) && _failedMembers.Excuse(address, failure))
             _log.Debug("Peer {Peer} cannot use a member of its cluster now: {Cause}", _peer.Id.ShortId, failure.Message);
         else
-            Report(failure.Message, retryAt - _clock.Now);
+            _reporter.OnFailed(failure.Message, retryAt - _clock.Now);
     }
 
     private bool HasNoOtherPeer(string address) => _own.Contains(address) || _failedMembers.IsVacant(address);
@@ -359,32 +333,8 @@ public sealed class SeedKeeper : IAsyncDisposable
         }
         catch (SeedException failure)
         {
-            if (_eventLog is not NoLogger)
-                WarnOnce(failure.Message);
-
-            ReportFailure(failure.Message, SavedContacts.SaveEvery);
+            _reporter.OnSaveFailed(failure);
         }
-    }
-
-    /// <summary>Warns of a failure once, until the peer has joined: the same bootstrap peer may fail every minute for days.</summary>
-    private void Report(string message, TimeSpan retryAfter)
-    {
-        _lastFailure = message;
-        if (_warned.Count < MaxAddresses && _warned.Add(message))
-            _eventLog.Warning("Peer {Peer} cannot use a bootstrap peer: {Cause}", _peer.Id.ShortId, message);
-        else
-            _eventLog.Debug("Peer {Peer} still cannot use a bootstrap peer: {Cause}", _peer.Id.ShortId, message);
-
-        ReportFailure(message, retryAfter);
-    }
-
-    private void ReportFailure(string failure, TimeSpan retryAfter) => _report?.Invoke(new SeedFailed(failure, retryAfter) { HasJoined = _isInNetwork });
-
-    /// <summary>Logs each problem with a file once, although the file is read or written repeatedly.</summary>
-    private void WarnOnce(string message)
-    {
-        if (_fileWarnings.Count < MaxAddresses && _fileWarnings.Add(message))
-            _log.Warning("{Message}", message);
     }
 
     /// <summary>Waits for an answer of the peer. Returns null if the peer has crashed and restarts; the keeper then asks again.</summary>

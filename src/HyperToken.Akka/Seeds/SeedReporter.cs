@@ -1,0 +1,77 @@
+using Akka.Event;
+
+namespace HyperToken.Seeds;
+
+/// <summary>Reports a <see cref="SeedKeeper"/>'s progress to the log and the application, and sets the peer's readiness.</summary>
+internal sealed class SeedReporter(HyperTokenPeer peer, SeedOptions options, SavedContacts? saved, ILoggingAdapter log)
+{
+    private const int MaxWarnings = 4096;
+
+    /// <summary>For log lines that duplicate an <see cref="ISeedEvent"/>.</summary>
+    private readonly ILoggingAdapter _eventLog = options.OnlyReports ? NoLogger.Instance : log;
+    private readonly HashSet<string> _warned = [];
+    private readonly HashSet<string> _fileWarnings = [];
+    private bool _wasInNetwork;
+    private string? _lastFailure;
+
+    /// <summary>Whether the peer has joined others, or others have joined it.</summary>
+    public bool IsInNetwork { get; private set; }
+
+    public void OnConnected()
+    {
+        IsInNetwork = _wasInNetwork = true;
+        peer.Obstacle = peer.WhyAlone = null;
+    }
+
+    public void OnContactsLost() => IsInNetwork = false;
+
+    /// <param name="isFirst">Whether the sources name no other peer.</param>
+    public void OnAlone(bool isFirst)
+    {
+        var what = _wasInNetwork ? "It has lost every other peer." : "It has reached none of the peers through which it should join.";
+        var why = $"{what} {_lastFailure}".TrimEnd();
+        peer.WhyAlone = isFirst && !_wasInNetwork && saved is not { Addresses.Count: > 0 } ? null : why;
+
+        // A ready peer stays ready: if all others are gone, load balancers must not drop the last running relay.
+        if (peer.Obstacle is not null)
+            peer.Obstacle = isFirst ? null : why;
+    }
+
+    public void OnJoined(string address, int contacts)
+    {
+        OnConnected();
+        _warned.Clear();
+        _eventLog.Info("Peer {Peer} has joined its network through {Address}; peers found: {Contacts}", peer.Id.ShortId, address, contacts);
+        options.Report?.Invoke(new SeedJoined(address, contacts));
+    }
+
+    public void OnSaveFailed(SeedException failure)
+    {
+        if (_eventLog is not NoLogger)
+            WarnOnce(failure.Message);
+
+        ReportFailure(failure.Message, SavedContacts.SaveEvery);
+    }
+
+    /// <summary>Warns of a failure once, until the peer has joined: the same bootstrap peer may fail every minute for days.</summary>
+    public void OnFailed(string message, TimeSpan retryAfter)
+    {
+        _lastFailure = message;
+        if (_warned.Count < MaxWarnings && _warned.Add(message))
+            _eventLog.Warning("Peer {Peer} cannot use a bootstrap peer: {Cause}", peer.Id.ShortId, message);
+        else
+            _eventLog.Debug("Peer {Peer} still cannot use a bootstrap peer: {Cause}", peer.Id.ShortId, message);
+
+        ReportFailure(message, retryAfter);
+    }
+
+    /// <summary>Logs each problem with a file once, although the file is read or written repeatedly.</summary>
+    public void WarnOnce(string message)
+    {
+        if (_fileWarnings.Count < MaxWarnings && _fileWarnings.Add(message))
+            log.Warning("{Message}", message);
+    }
+
+    private void ReportFailure(string failure, TimeSpan retryAfter) =>
+        options.Report?.Invoke(new SeedFailed(failure, retryAfter) { HasJoined = IsInNetwork });
+}
