@@ -2,8 +2,11 @@ using Akka.Actor;
 using Akka.Event;
 using HyperToken.Components;
 using HyperToken.Links;
+using HyperToken.Metrics;
 using HyperToken.Overlay;
+using HyperToken.Overlay.Broadcast;
 using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Kademlia;
 using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Strategy;
@@ -15,31 +18,31 @@ using HyperToken.Publishing;
 namespace HyperToken.Peers;
 
 /// <summary>
-/// One peer: hosts its <see cref="PeerComponent"/>, supervises the actors that host the other components, and passes signals on
-/// to whom <see cref="PeerWiring"/> names. Frames come straight from links and go straight to them.
+/// One peer: hosts its <see cref="PeerComponent"/>, dispatches its mailbox, and supervises the <see cref="PeerChildren"/>. Frames pass
+/// directly between the links and this actor.
 /// </summary>
 /// <remarks>
-/// A broadcast leaves through <see cref="PublishQueue"/>, <see cref="Publisher"/>, <see cref="PackStream"/> and an <see cref="ILink"/>. At the next
-/// peer it passes <see cref="OnFrame"/>, the core and <see cref="Deliver"/>, and reaches the <see cref="Subscribers"/>.
+/// A broadcast leaves through <see cref="PublishQueue"/>, <see cref="Publisher"/>, <see cref="PackStream"/> and an <see cref="ILink"/>. At
+/// the next peer it passes <see cref="FrameReceiver"/>, the core and <see cref="Deliver"/>, and reaches the <see cref="Subscribers"/>.
 /// </remarks>
-internal sealed partial class PeerActor : UntypedActor, IWithTimers, IPeerOutput
+internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
 {
+    private const string HasLeft = "The peer has left its network, so nobody would get the message.";
+    private const int MaxChildRestarts = 10;
+    private static readonly TimeSpan ChildRestartWindow = TimeSpan.FromSeconds(10);
+
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly PeerBlueprint _blueprint;
     private readonly PeerComponent _peer;
     private readonly RejoinContacts _rejoin;
     private readonly LinkBook _book = new();
-    private readonly LookupActors _lookups = new();
-    private readonly Dictionary<FrameError, long> _frameErrors = [];
-    private readonly Queue<PeerSignal> _signals = [];
     private readonly PeerApplication _application;
     private readonly Publisher _publisher;
     private readonly Departure _departure;
     private DeadlineTimer _timer = null!;
-    private IActorRef _table = ActorRefs.Nobody;
-    private IActorRef _transport = ActorRefs.Nobody;
-    private IActorRef _role = ActorRefs.Nobody;
-    private InProcessEndpoint _endpoint = null!;
+    private PeerChildren _children = null!;
+    private SignalRouter _signals = null!;
+    private FrameReceiver _frames = null!;
     private PeerLinks _links = null!;
     private bool _isRestarting;
     private Instant _now;
@@ -67,12 +70,105 @@ internal sealed partial class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         memory.Claims = [];
         _publisher = new Publisher(blueprint, _peer, _book, Self, this, _log);
         _departure = new Departure(_publisher, memory.Parts);
-        _application = new PeerApplication(_peer, _publisher, blueprint.Memory);
+        _application = new PeerApplication(_peer, _publisher, memory, Report);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(PeerBlueprint blueprint) => PropsOf<PeerActor>(blueprint);
+    private NodeParts Parts => _blueprint.Memory.Parts;
+
+    private RoutingStrategy Strategy => _blueprint.Memory.IsAutomatic ? RoutingStrategy.Auto : _blueprint.Memory.Strategy;
+
+    public static Props Props(PeerBlueprint blueprint) => PeerChildren.PropsOf<PeerActor>(blueprint);
+
+    public void Send(Contact to, Frame frame)
+    {
+        if (frame is BroadcastFrame payload)
+        {
+            _blueprint.Observer?.ReportSent(payload);
+            _publisher.NoteFailover(to, payload);
+        }
+
+        _links.Send(to, frame, _now);
+    }
+
+    public void Deliver(EnvelopeBody body, int hops)
+    {
+        _blueprint.Observer?.Delivered(body, hops);
+        if (MessageTraces.AreWanted)
+            MessageTraces.Received(body, hops, _peer.Self.Id.ShortId);
+
+        if (!Parts.OnMessage(body))
+            _application.Deliver(body, hops);
+    }
+
+    public void Signal(PeerSignal signal) => _signals.Add(signal);
+
+    /// <summary>Restarts a child that crashes. A child that keeps crashing stops, which restarts this peer.</summary>
+    protected override SupervisorStrategy SupervisorStrategy() =>
+        new OneForOneStrategy(MaxChildRestarts, ChildRestartWindow, static _ => Directive.Restart);
+
+    protected override void PreStart()
+    {
+        _timer = new DeadlineTimer(Timers, _blueprint.Clock);
+        var endpoint = _blueprint.Network.Listen(_peer.Self, Self, _blueprint.Observer);
+        endpoint.SelfChanged(_peer.Self);
+        _children = new PeerChildren(Context, _blueprint, _book, endpoint);
+        var limits = HyperTokenExtension.For(Context.System).Limits;
+        _links = new PeerLinks(_blueprint, _book, endpoint, _children.Transport, this, limits, _log);
+        _frames = new FrameReceiver(_blueprint, _peer, _links, this);
+        _signals = new SignalRouter(_blueprint, _peer, _children, _links, endpoint, _application, _publisher, this, _log);
+        Parts.OnPeerStarted(_blueprint, Self, _book, onLogStarted: () => _peer.OnLogStarted(_blueprint.Clock.Now, this));
+    }
+
+    protected override void PreRestart(Exception reason, object message)
+    {
+        _isRestarting = true;
+        _blueprint.Memory.Claims = _peer.KeptClaims;
+        _blueprint.Memory.Subscribers.Flush();
+        _application.FailAll(reason);
+        Parts.OnPeerCrashed(PeerApplication.Failure(reason).Cause);
+        _departure.Fail(PeerApplication.Failure(reason));
+        if (_blueprint.Network.TryFind(_blueprint.Self.Id, out var self))
+            self.BeginRestart();
+
+        base.PreRestart(reason, message);
+    }
+
+    /// <summary>Restores the saved state before any message is handled, and rejoins, because the crash has closed all links.</summary>
+    protected override void PostRestart(Exception reason)
+    {
+        base.PostRestart(reason);
+        var memory = _blueprint.Memory;
+        foreach (var subscriber in memory.Subscribers.Actors)
+            Context.Watch(subscriber);
+
+        _now = _blueprint.Clock.Now;
+        _peer.Handle(new SnapshotPublished(memory.Table), _now, this);
+        if (_rejoin.Contacts is { } contacts)
+            _peer.Join(contacts, _now, this);
+
+        _signals.Dispatch(_now);
+        _timer.Arm(_peer.NextDeadline);
+    }
+
+    /// <summary>Releases the peer's id, unless the actor restarts.</summary>
+    protected override void PostStop()
+    {
+        if (_isRestarting)
+            return;
+
+        var reason = $"Peer {_blueprint.Self.Id.ShortId} has stopped.";
+        _blueprint.Memory.Publications.Close(reason);
+        _publisher.Stop(new PeerUnavailableException(reason));
+        if (_blueprint.Memory.Publications.Count + _peer.Unsent is > 0 and var unsent)
+            _log.Warning("Peer {0} has stopped without leaving, and {1} of its messages were not sent", _peer.Self.Id.ShortId, unsent);
+
+        Parts.Log?.FailAll(new PeerUnavailableException($"The message may or may not arrive. {reason}"));
+        _application.Stop();
+        _blueprint.Network.Release(_blueprint.Self.Id);
+        _blueprint.Memory.Stop();
+    }
 
     protected override void OnReceive(object message)
     {
@@ -89,13 +185,13 @@ internal sealed partial class PeerActor : UntypedActor, IWithTimers, IPeerOutput
                 _links.Send(again.To, again.Frame, _now);
                 break;
             case FrameArrived arrived:
-                OnFrame(arrived.Link, arrived.Bytes);
+                _frames.Receive(arrived.Link, arrived.Bytes, _now);
                 break;
             case FramesArrived arrived:
                 OnFrames(arrived.Link, arrived.Frames);
                 break;
             case FrameRefused refused:
-                Refuse(refused.Link, refused.Error);
+                _frames.Reject(refused.Link, refused.Error);
                 break;
             case SendFrame send:
                 Send(send.To, send.Frame);
@@ -107,7 +203,7 @@ internal sealed partial class PeerActor : UntypedActor, IWithTimers, IPeerOutput
                 Parts.Handle(single.Signal, Sender, _now, this);
                 break;
             case SignalMessage { Signal: var signal }:
-                if (!IsFromAnEarlierLife(signal))
+                if (!_children.IsStale(signal, Sender))
                     Signal(signal);
                 break;
             case LinkUp up:
@@ -120,20 +216,20 @@ internal sealed partial class PeerActor : UntypedActor, IWithTimers, IPeerOutput
                 break;
             case TransportActor.HangUp:
                 _publisher.SendAtOnce(_now);
-                _transport.Forward(message);
+                _children.Transport.Forward(message);
                 break;
             case TransportActor.InboundChannel or TransportActor.MoveLink or TransportActor.Introduce or TransportActor.Revoke:
-                _transport.Forward(message);
+                _children.Transport.Forward(message);
                 break;
             case Tick:
                 _timer.Fired();
                 _peer.TimeOrigin = _blueprint.Clock.Origin;
                 _peer.Advance(_now, this);
                 break;
-            case Terminated { ActorRef: var stopped } when stopped.Equals(_table) || stopped.Equals(_transport) || stopped.Equals(_role):
+            case Terminated { ActorRef: var stopped } when _children.IsEssential(stopped):
                 throw new InvalidOperationException($"{stopped.Path.Name} has crashed too often.");
             case Terminated { ActorRef: var stopped }:
-                if (_lookups.ResultOfCrashed(stopped) is { } crashed)
+                if (_children.Lookups.ResultOfCrashed(stopped) is { } crashed)
                     Signal(crashed);
 
                 _blueprint.Memory.Subscribers.Remove(stopped);
@@ -165,6 +261,15 @@ internal sealed partial class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         EndTurn();
     }
 
+    private void OnFrames(ILink link, EncodedFrame[] frames)
+    {
+        foreach (var bytes in frames)
+        {
+            _frames.Receive(link, bytes, _now);
+            _signals.Dispatch(_now);
+        }
+    }
+
     private void OnPartSignal(NodeSignal signal)
     {
         if (signal is LogHandedOver)
@@ -183,11 +288,11 @@ internal sealed partial class PeerActor : UntypedActor, IWithTimers, IPeerOutput
     /// <summary>Flushes this turn's messages to the subscribers, and lets the publisher make its next pack.</summary>
     private void EndTurn()
     {
-        PassOnSignals();
+        _signals.Dispatch(_now);
         _blueprint.Memory.Subscribers.Flush();
         Parts.SendSignals();
         _publisher.Continue(_now);
-        PassOnSignals();
+        _signals.Dispatch(_now);
         if (_departure.IsDue(_now, out var leaver))
             Leave(leaver);
 
@@ -195,9 +300,36 @@ internal sealed partial class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         _timer.Arm(Instant.Min(Instant.Min(_peer.NextDeadline, _publisher.NextDeadline), _departure.NextDeadline));
     }
 
-    private NodeParts Parts => _blueprint.Memory.Parts;
+    private void Leave(IActorRef caller)
+    {
+        _blueprint.Memory.Publications.Close(HasLeft);
+        _publisher.TakeAdmitted();
+        _peer.Leave(_now, this);
+        _links.HasLeft = true;
+        _publisher.Stop(new PeerUnavailableException(HasLeft));
+        _children.Transport.Tell(new TransportActor.Drain(caller));
+    }
 
-    private RoutingStrategy Strategy => _blueprint.Memory.IsAutomatic ? RoutingStrategy.Auto : _blueprint.Memory.Strategy;
+    private PeerReport Report() => new(
+        _peer.Self,
+        _peer.Neighbours.Table,
+        [.. _peer.Neighbours.Linked],
+        _peer.Counters.Copy(),
+        new Dictionary<FrameError, long>(_frames.Errors),
+        _children.Lookups.Count,
+        _peer.Neighbours.Role is null ? NetworkSize.Estimate(_peer.Neighbours.Table) : _blueprint.Memory.Figures?.EstimatedPeers ?? 0,
+        _book.Total(),
+        _book.Report(),
+        _blueprint.Memory.Publications.Count,
+        _peer.Strategy,
+        _peer.Neighbours.Role is { } role ? new RoleReport(role, _blueprint.Memory.Figures?.Score ?? 0) : null)
+    {
+        Time = _now,
+        Region = _blueprint.RegionName(Context.System),
+        Log = Parts.Log?.Report ?? LogReport.Idle,
+        Topics = Parts.TopicReport,
+        Uptime = _now - _blueprint.Memory.Started,
+    };
 
     /// <summary>Bytes that came over a link.</summary>
     internal sealed record FrameArrived(ILink Link, EncodedFrame Bytes) : IInternalMessage;

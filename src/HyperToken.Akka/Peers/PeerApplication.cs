@@ -13,6 +13,7 @@ internal sealed class PeerApplication
     private readonly PeerComponent _peer;
     private readonly Publisher _publisher;
     private readonly PeerMemory _memory;
+    private readonly Func<PeerReport> _createReport;
     private readonly Dictionary<uint, IActorRef> _lookups = [];
     private readonly Dictionary<uint, IActorRef> _locates = [];
     private readonly Dictionary<uint, IActorRef> _claims = [];
@@ -22,11 +23,12 @@ internal sealed class PeerApplication
     private readonly List<IActorRef> _reports = [];
     private readonly ArrivingMessages _arriving = new();
 
-    public PeerApplication(PeerComponent peer, Publisher publisher, PeerMemory memory)
+    public PeerApplication(PeerComponent peer, Publisher publisher, PeerMemory memory, Func<PeerReport> createReport)
     {
         _peer = peer;
         _publisher = publisher;
         _memory = memory;
+        _createReport = createReport;
     }
 
     /// <summary>Starts a request, and responds when its outcome is known. Returns false if the message is not a request.</summary>
@@ -49,10 +51,10 @@ internal sealed class PeerApplication
         }
     }
 
-    public void Report(Func<PeerReport> report)
+    public void AnswerInspections()
     {
         if (_reports.Count > 0)
-            Answer(_reports, report());
+            Answer(_reports, _createReport());
     }
 
     /// <summary>Repeats the request that pending reports wait for, because the routing table has crashed and may have lost it.</summary>
@@ -140,7 +142,8 @@ internal sealed class PeerApplication
     /// <summary>Fails all pending requests after a crash.</summary>
     public void FailAll(Exception reason)
     {
-        foreach (var caller in _lookups.Values.Concat(_locates.Values).Concat(_claims.Values).Concat(_sends.Values).Concat(_joins).Concat(_maintenance).Concat(_reports))
+        var callers = _lookups.Values.Concat(_locates.Values).Concat(_claims.Values).Concat(_sends.Values);
+        foreach (var caller in callers.Concat(_joins).Concat(_maintenance).Concat(_reports))
             caller.Tell(Failure(reason));
 
         _publisher.Stop(Failure(reason).Cause);

@@ -1,0 +1,59 @@
+using HyperToken.Links;
+using HyperToken.Overlay;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Wire;
+
+namespace HyperToken.Peers;
+
+/// <summary>Decodes incoming frames for the core, inside the peer's actor. It closes a link that delivers an invalid frame.</summary>
+internal sealed class FrameReceiver(PeerBlueprint blueprint, PeerComponent peer, PeerLinks links, IPeerOutput output)
+{
+    private readonly Dictionary<FrameError, long> _errors = [];
+
+    /// <summary>The number of rejected frames for each kind of error.</summary>
+    public IReadOnlyDictionary<FrameError, long> Errors => _errors;
+
+    public void Receive(ILink link, in EncodedFrame bytes, Instant now)
+    {
+        link.Consumed(bytes, now);
+        if (link.IsFaulty)
+            return;
+
+        var error = FrameCodec.TryDecode(bytes, blueprint.Settings.MaxFrameBytes, out var frame);
+        if (ContactIn(frame) is { } contact)
+        {
+            if (link.Remote.Follow(contact) is { } remote)
+                link.RemoteChanged(remote);
+            else
+                error = contact.Id == link.Remote.Id ? FrameError.Forged : FrameError.Malformed;
+        }
+
+        if (error == FrameError.None && peer.Receive(link.Remote, frame!, link.Trust, now, output) is var verdict)
+        {
+            if (verdict is FrameVerdict.Malformed or FrameVerdict.Forged)
+                error = verdict == FrameVerdict.Forged ? FrameError.Forged : FrameError.Malformed;
+            else if (frame is BroadcastFrame broadcast)
+                blueprint.Observer?.ReportReceived(broadcast, verdict == FrameVerdict.DuplicatePayload);
+            else if (frame is LogFrame or SessionFrame)
+                blueprint.Memory.Parts.OnFrame(link, frame, bytes.Length);
+        }
+
+        if (error != FrameError.None)
+            Reject(link, error);
+    }
+
+    public void Reject(ILink link, FrameError error)
+    {
+        _errors[error] = _errors.GetValueOrDefault(error) + 1;
+        links.Close(link, LinkCloseReason.Faulty);
+    }
+
+    /// <summary>Returns the sender's updated contact record, if the frame has one.</summary>
+    private static Contact? ContactIn(Frame? frame) => frame switch
+    {
+        HelloFrame hello => hello.Contact,
+        AnnounceFrame announce => announce.Contact,
+        _ => null,
+    };
+}

@@ -1,0 +1,63 @@
+using Akka.Actor;
+using HyperToken.Configuration;
+using HyperToken.Links;
+using HyperToken.Overlay.Kademlia;
+using HyperToken.Overlay.Peer;
+
+namespace HyperToken.Peers;
+
+/// <summary>Starts and watches the children of one incarnation of a <see cref="PeerActor"/>.</summary>
+internal sealed class PeerChildren
+{
+    private readonly IActorContext _context;
+    private readonly PeerBlueprint _blueprint;
+    private readonly LinkBook _book;
+
+    public PeerChildren(IActorContext context, PeerBlueprint blueprint, LinkBook book, InProcessEndpoint endpoint)
+    {
+        (_context, _blueprint, _book) = (context, blueprint, book);
+        Table = Start<RoutingTableActor>("routing-table", blueprint, book);
+        Transport = Start<TransportActor>("transport", blueprint, endpoint, book);
+    }
+
+    public IActorRef Table { get; }
+
+    public IActorRef Transport { get; }
+
+    /// <summary><see cref="ActorRefs.Nobody"/> until the peer has a role.</summary>
+    public IActorRef Role { get; private set; } = ActorRefs.Nobody;
+
+    public LookupActors Lookups { get; } = new();
+
+    /// <summary>Avoids the overload that takes an expression, which would be interpreted again for every lookup.</summary>
+    public static Props PropsOf<TActor>(params object[] arguments)
+        where TActor : ActorBase => Props.Create<TActor>(arguments).WithDeploy(Deploy.Local).WithDispatcher(HyperTokenSettings.Dispatcher);
+
+    public void StartRole(NeighbourSnapshot table)
+    {
+        Role = Start<SupernodeRoleActor>("supernode-role", _blueprint, _book);
+        Role.Tell(new SignalMessage(new SnapshotPublished(table)));
+    }
+
+    public void StartLookup(LookupRequested request) =>
+        Lookups.Add(request, Start<KademliaLookupActor>($"lookup-{request.Number}", _blueprint, request, _book, Table));
+
+    /// <summary>Whether the peer must restart when this actor stops.</summary>
+    public bool IsEssential(IActorRef actor) => actor.Equals(Table) || actor.Equals(Transport) || actor.Equals(Role);
+
+    /// <summary>
+    /// Whether a child sent the signal before the peer's actor restarted. Lookup numbers are reused after a restart, and a new lookup must
+    /// not get an old result.
+    /// </summary>
+    public bool IsStale(PeerSignal signal, IActorRef sender) => signal switch
+    {
+        LookupCompleted completed => !Lookups.IsRunBy(completed.Number, sender),
+        SnapshotPublished or TableSettled or TableRestarted or ProbesFinished => !sender.Equals(Table),
+        RolePublished or RoleChanged or SelfChanged or MeshWanted or MeshUnwanted or StrategyChosen or JoinCompleted =>
+            !sender.Equals(Role),
+        _ => false,
+    };
+
+    private IActorRef Start<TActor>(string name, params object[] arguments)
+        where TActor : ActorBase => _context.Watch(_context.ActorOf(PropsOf<TActor>(arguments), name));
+}

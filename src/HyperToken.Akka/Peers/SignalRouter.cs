@@ -1,0 +1,108 @@
+using Akka.Actor;
+using Akka.Event;
+using HyperToken.Links;
+using HyperToken.Overlay;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Wire;
+using HyperToken.Publishing;
+using HyperToken.Storage;
+
+namespace HyperToken.Peers;
+
+/// <summary>Queues the signals inside a peer's actor, and dispatches each to the parts that <see cref="PeerWiring"/> names.</summary>
+internal sealed class SignalRouter(
+    PeerBlueprint blueprint, PeerComponent peer, PeerChildren children, PeerLinks links, InProcessEndpoint endpoint,
+    PeerApplication application, Publisher publisher, IPeerOutput output, ILoggingAdapter log)
+{
+    private readonly Queue<PeerSignal> _signals = [];
+
+    public void Add(PeerSignal signal)
+    {
+        // Do not queue a part: it must precede the message that it completes, which is delivered at once.
+        if (signal is PartReceived part)
+            application.Handle(part);
+        else
+            _signals.Enqueue(signal);
+    }
+
+    public void Dispatch(Instant now)
+    {
+        while (_signals.TryDequeue(out var signal))
+        {
+            if (signal is LookupCompleted completed)
+                children.Lookups.Remove(completed.Number);
+            if (signal is RoleStarted && children.Role.IsNobody())
+                children.StartRole(peer.Neighbours.Table);
+
+            if (signal is LinkOpened or LinkClosed or ContactAdded or ContactEvicted or RolePublished or StrategyChanged)
+                publisher.OnNeighboursChanged();
+
+            var to = PeerWiring.AddresseesOf(signal);
+            if (to.HasFlag(PeerPart.Peer))
+                PassToCore(signal, now);
+            if (to.HasFlag(PeerPart.Table))
+                children.Table.Tell(new SignalMessage(signal));
+            if (to.HasFlag(PeerPart.Lookups))
+                PassToLookups(signal);
+            if (to.HasFlag(PeerPart.Role))
+                children.Role.Tell(new SignalMessage(signal));
+            if (to.HasFlag(PeerPart.Links))
+                links.Handle(signal, now);
+            if (to.HasFlag(PeerPart.Storage) && signal is KeptClaimsChanged kept)
+                blueprint.ClaimFile?.Tell(new StoredKey(peer.Self.Id, kept.Key, kept.Claims));
+            if (to.HasFlag(PeerPart.Application) || signal is ContactFailed { Refused: true })
+                PassToApplication(signal);
+        }
+    }
+
+    private void PassToCore(PeerSignal signal, Instant now)
+    {
+        switch (signal)
+        {
+            case TableSettled { Purpose: SettlePurpose.Report }:
+                application.AnswerInspections();
+                break;
+            case TableRestarted:
+                application.AskAgain(output);
+                break;
+            case JoinCompleted { Contacts: 0 }:
+                log.Debug("Peer {0} has found nobody to join", peer.Self.Id.ShortId);
+                break;
+            case JoinCompleted joined:
+                log.Debug("Peer {0} has joined; contacts: {1}", peer.Self.Id.ShortId, joined.Contacts);
+                break;
+            case SelfChanged changed:
+                // Update the endpoint at once, so that the following frames are sent under the new contact record.
+                endpoint.SelfChanged(changed.Self);
+                break;
+            case SendFailed { Frame: BroadcastFrame lost }:
+                blueprint.Observer?.ReportLost(lost);
+                break;
+        }
+
+        peer.Handle(signal, now, output);
+    }
+
+    private void PassToLookups(PeerSignal signal)
+    {
+        if (signal is LookupRequested request)
+            children.StartLookup(request);
+        else if (!children.Lookups.TryTell(signal))
+            peer.CountUnmatchedReply();
+    }
+
+    private void PassToApplication(PeerSignal signal)
+    {
+        switch (signal)
+        {
+            case RoleChanged changed:
+                log.Info("Peer {0} is a {1} now", peer.Self.Id.ShortId, changed.Role);
+                break;
+            case StrategyChanged changed:
+                log.Info("Peer {0} follows the strategy {1} now, before {2}", peer.Self.Id.ShortId, changed.To, changed.From);
+                break;
+        }
+
+        application.Handle(signal);
+    }
+}
