@@ -2,15 +2,21 @@ using Akka.Actor;
 using HyperToken.Configuration;
 using HyperToken.Inspection;
 using HyperToken.Links;
+using HyperToken.Links.Channels;
+using HyperToken.Links.Tls;
 using HyperToken.Log;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Claims;
 using HyperToken.Overlay.Identity;
 using HyperToken.Overlay.Kademlia;
+using HyperToken.Overlay.Log;
 using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Records;
 using HyperToken.Overlay.Strategy;
+using HyperToken.Overlay.Wiring;
 using HyperToken.Peers;
+using HyperToken.Publishing;
 using HyperToken.Seeds;
-using HyperToken.Topics;
 
 namespace HyperToken;
 
@@ -20,27 +26,23 @@ namespace HyperToken;
 /// in transit does not count, and broadcasts have their own time-out, <c>hypertoken.publish.max-wait</c>.
 /// </summary>
 /// <remarks>The peer leaves its network by itself when its actor system shuts down: see <see cref="HyperTokenExtension"/>.</remarks>
-public sealed partial class HyperTokenPeer : IAsyncDisposable
+public sealed class HyperTokenPeer : IAsyncDisposable
 {
-    private readonly TimeSpan _timeout;
-    private readonly PeerMemory _memory;
-    private readonly CancellationToken _stopped;
-    private readonly Lock _lock = new();
-    private Task _leaving = Task.CompletedTask;
+    private readonly PeerRequester _requester;
+    private readonly PeerSubscriptions _subscriptions;
+    private readonly PeerConnections _connections;
+    private readonly PeerShutdown _shutdown;
 
     internal HyperTokenPeer(
         Contact contact, KeyPair? keys, IActorRef actor, HyperTokenExtension extension, HyperTokenSettings settings,
         PeerMemory memory, LogHandle log)
     {
-        Contact = contact;
-        Keys = keys;
-        Settings = settings;
-        Actor = actor;
-        Extension = extension;
-        _timeout = settings.AskTimeout;
-        _memory = memory;
-        _stopped = memory.Stopped;
-        Log = log;
+        (Contact, Keys, Actor, Extension, Settings, Memory, Log) = (contact, keys, actor, extension, settings, memory, log);
+        _requester = new PeerRequester(contact.Id, actor, settings.AskTimeout, memory.Stopped);
+        _subscriptions = new PeerSubscriptions(this, _requester);
+        _connections = new PeerConnections(this);
+        _shutdown = new PeerShutdown(this, _requester);
+        Sender = new PeerSender(this, _requester);
     }
 
     /// <summary>The peer's id.</summary>
@@ -52,6 +54,9 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     /// <summary>The peer's actor. Watch it to learn when the peer stops.</summary>
     public IActorRef Actor { get; }
 
+    /// <summary>Cancelled when the peer has stopped, because somebody stopped it or because it crashed too often.</summary>
+    public CancellationToken Stopped => Memory.Stopped;
+
     /// <summary>The key with which the peer proves its id; null if only peers of the same process can reach it.</summary>
     internal KeyPair? Keys { get; }
 
@@ -59,11 +64,12 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
 
     internal HyperTokenExtension Extension { get; }
 
-    /// <summary>Cancelled when the peer has stopped, because somebody stopped it or because it crashed too often.</summary>
-    public CancellationToken Stopped => _stopped;
+    internal LogHandle Log { get; }
+
+    internal PeerSender Sender { get; }
 
     /// <summary>Proves the peer's id on its connections. Available only if the peer has <see cref="Keys"/>.</summary>
-    internal PeerAuthentication Authentication => _memory.Authentication!;
+    internal PeerAuthentication Authentication => Memory.Authentication!;
 
     /// <summary>Why the peer has not reached the network it should join; null if it has, or was given none.</summary>
     internal string? Obstacle { get; set; }
@@ -75,7 +81,7 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     internal bool IsPrivate { get; set; }
 
     /// <summary>Whether a graceful shutdown was requested, so that the peer's stop is not a crash.</summary>
-    internal bool WasToldToLeave { get; private set; }
+    internal bool WasToldToLeave => _shutdown.IsRequested;
 
     /// <summary>Exchanges status requests with other peers; null if it was not started.</summary>
     internal NetworkStatus? Status { get; set; }
@@ -93,10 +99,12 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     internal Func<string?>? WhyStuck { get; set; }
 
     /// <summary>The current strategy, read without asking the actor; <see cref="RoutingStrategy.Auto"/> until one is chosen.</summary>
-    internal RoutingStrategy Strategy => _memory.Strategy;
+    internal RoutingStrategy Strategy => Memory.Strategy;
 
     /// <summary>The state that outlives the peer's actors. Other threads may read only the parts that say so.</summary>
-    internal PeerMemory Memory => _memory;
+    internal PeerMemory Memory { get; }
+
+    internal bool HasLinks => Extension.Network.TryFind(Id, out var endpoint) && endpoint.Open.Any();
 
     /// <summary>Joins a network.</summary>
     /// <param name="seeds">The bootstrap peers to join through; none, if this is the first peer of its network.</param>
@@ -108,25 +116,158 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
         foreach (var seed in seeds)
             ArgumentNullException.ThrowIfNull(seed, nameof(seeds));
 
-        return seeds.Count > 0 || Contact.IsDialable ? AskAsync<JoinCompleted>(new PeerRequests.Join(seeds)) : JoinNobodyAsync();
+        return seeds.Count > 0 || Contact.IsDialable
+            ? _requester.AskAsync<JoinCompleted>(new PeerRequests.Join(seeds))
+            : JoinNobodyAsync();
     }
 
     /// <summary>Connects to a peer of which only the address is known. Pass the result to <see cref="JoinAsync"/>.</summary>
-    /// <param name="address">Where the other peer listens: <c>ws://host:port/overlay</c> or <c>wss://…</c>, with or without the path.</param>
+    /// <param name="address">
+    /// Where the other peer listens: <c>ws://host:port/overlay</c> or <c>wss://…</c>, with or without the path.
+    /// </param>
     /// <exception cref="DialException">No peer answers there in time, or this peer has no key.</exception>
     public Task<Contact> IntroduceAsync(string address)
     {
         ArgumentException.ThrowIfNullOrEmpty(address);
-        return AskAsync<Contact>(new TransportActor.Introduce(PeerAddress.Parse(address) ?? address));
+        return _requester.AskAsync<Contact>(new TransportActor.Introduce(PeerAddress.Parse(address) ?? address));
     }
+
+    /// <summary>
+    /// Publishes a message to every peer. While the send buffer has capacity, the task completes at once, and the message leaves with the
+    /// next pack. The task waits under back-pressure, until the first parts of a large message are sent, and until the message is in the
+    /// peer's log file, if there is one.
+    /// </summary>
+    /// <param name="type">The application's name for the kind of message, at most 256 characters.</param>
+    /// <param name="payload">The content, at most <c>hypertoken.broadcast.max-payload</c>. Must not be changed afterwards.</param>
+    /// <exception cref="ArgumentException">Type or payload is too long.</exception>
+    /// <exception cref="PeerBusyException">
+    /// The message was not published: too many others are waiting (<c>hypertoken.publish.max-waiting</c>), or it has waited for too long
+    /// (<c>publish.max-wait</c>).
+    /// </exception>
+    public Task<BroadcastReceipt> BroadcastAsync(string type, ReadOnlyMemory<byte> payload) =>
+        Sender.PublishAsync(new ReceiptedPublication(type, payload));
+
+    /// <summary>
+    /// Publishes a message to every peer, and reports the progress. The task completes when other peers have all of the message and can
+    /// spread it without this peer. A small message is reported once, when the links have accepted it.
+    /// </summary>
+    /// <param name="type">The application's name for the kind of message, at most 256 characters.</param>
+    /// <param name="payload">The content, at most <c>hypertoken.broadcast.max-payload</c>. Must not be changed afterwards.</param>
+    /// <param name="progress">Called on any thread, one report at a time. It may be slow; its exceptions are logged.</param>
+    /// <param name="stop">Cancels the wait. Once the call has begun, the message is published nevertheless.</param>
+    /// <exception cref="ArgumentException">Type or payload is too long.</exception>
+    /// <exception cref="PeerBusyException">The message was not published: the queue is full, or the wait timed out.</exception>
+    /// <exception cref="PeerUnavailableException">The peer stopped or crashed during the transfer; the message may be lost.</exception>
+    public Task<BroadcastReceipt> BroadcastAsync(
+        string type, ReadOnlyMemory<byte> payload, IProgress<BroadcastProgress> progress, CancellationToken stop = default) =>
+        Sender.BroadcastAsync(type, payload, progress, stop);
+
+    /// <summary>Publishes a message to every peer and counts the receivers: each reports its subtree to its parent.</summary>
+    /// <param name="type">The application's name for the kind of message, at most 256 characters.</param>
+    /// <param name="payload">The content, at most <c>hypertoken.broadcast.max-payload</c>. Must not be changed afterwards.</param>
+    /// <param name="limit">How long to wait for the reports: more than zero, and less than <c>hypertoken.ask-timeout</c>.</param>
+    /// <returns>How many peers are known to have the message, and whether the whole network has reported.</returns>
+    /// <exception cref="ArgumentException">Type or payload is too long.</exception>
+    /// <exception cref="ArgumentOutOfRangeException">The limit is out of range.</exception>
+    /// <exception cref="PeerBusyException">The message was not published: the queue is full, or the wait timed out.</exception>
+    public Task<ReachKnown> BroadcastAcknowledgedAsync(string type, ReadOnlyMemory<byte> payload, TimeSpan limit) =>
+        Sender.PublishAsync(new AcknowledgedPublication(type, payload, Sender.CheckReachLimit(limit)));
+
+    /// <summary>Publishes a message to every peer. The task completes when enough peers have it in their log files.</summary>
+    /// <param name="type">The application's name for the kind of message, at most 256 characters.</param>
+    /// <param name="payload">The content, at most <c>hypertoken.broadcast.max-payload</c>. Must not be changed afterwards.</param>
+    /// <param name="copies">The number of files, 1 to 8. This peer's own counts.</param>
+    /// <param name="limit">How long to wait for them, at most an hour.</param>
+    /// <exception cref="TimeoutException">The message was published, but too few files are known to have it.</exception>
+    /// <exception cref="Storage.LogFileException">The message was sent, but this peer's file cannot be written.</exception>
+    /// <exception cref="PeerBusyException">The message was not published: the queue is full, or the wait timed out.</exception>
+    public Task<BroadcastReceipt> BroadcastStoredAsync(string type, ReadOnlyMemory<byte> payload, int copies, TimeSpan limit) =>
+        Sender.PublishAsync(new ReceiptedPublication(type, payload) { OnDisk = PeerSender.CheckCopies(copies, limit) });
+
+    /// <summary>Sends a message to one peer. Other peers forward it if this peer does not know the receiver.</summary>
+    /// <param name="target">The receiver.</param>
+    /// <param name="type">The application's name for the kind of message, at most 256 characters.</param>
+    /// <param name="payload">The content, at most <c>hypertoken.broadcast.max-payload</c>. Must not be changed afterwards.</param>
+    /// <returns>
+    /// Whether the message arrived; known after <c>hypertoken.route.timeout</c> at the latest. If the payload is longer than
+    /// <c>hypertoken.broadcast.max-whole</c>, that time counts for each chunk of it.
+    /// </returns>
+    /// <exception cref="ArgumentException">Type or payload is too long.</exception>
+    public Task<SendOutcome> SendAsync(PeerId target, string type, ReadOnlyMemory<byte> payload) =>
+        SendAsync(target, type, payload, clientId: null);
+
+    /// <summary>
+    /// Sends a message to a client of a relay, such as a browser. The client gets <c>{"type":…,"payload":…,"fromPeerId":…}</c> and can
+    /// answer to this peer's id.
+    /// </summary>
+    /// <param name="clientId">The <see cref="Overlay.Broadcast.EnvelopeBody.ClientId"/> of a message from the client.</param>
+    /// <param name="type">The kind of message, at most 256 characters.</param>
+    /// <param name="payload">The content: a JSON object or array, or text.</param>
+    /// <returns>Whether the client's relay accepted the message; <see cref="SendOutcome.NoRoute"/> if there is no such relay.</returns>
+    /// <exception cref="ArgumentException">The id is not a client's, or type or payload is too long.</exception>
+    public Task<SendOutcome> SendToClientAsync(string clientId, string type, ReadOnlyMemory<byte> payload) =>
+        Sender.SendToClientAsync(clientId, type, payload);
+
+    /// <summary>Sends every <see cref="IPeerEvent"/> to an actor, until the actor stops or unsubscribes.</summary>
+    public Task SubscribeAsync(IActorRef subscriber) => _subscriptions.SubscribeAsync(subscriber);
+
+    /// <summary>Ends a subscription.</summary>
+    public Task UnsubscribeAsync(IActorRef subscriber) => _subscriptions.UnsubscribeAsync(subscriber);
+
+    /// <summary>Calls a method for every <see cref="IPeerEvent"/>, one at a time. It may be slow; its exceptions are logged.</summary>
+    /// <returns>The subscription; dispose it to end it.</returns>
+    public Task<IAsyncDisposable> SubscribeAsync(Action<IPeerEvent> handler) => _subscriptions.SubscribeAsync(handler);
+
+    /// <summary>
+    /// Calls a method for every broadcast since the last one that it has handled, the peer's own included: at least once, one at a time,
+    /// and in order for each publisher. Outside a cluster it needs <c>hypertoken.log.path</c> to survive the process.
+    /// </summary>
+    /// <param name="name">Its name on this node, at most 256 characters. A later subscriber of that name replaces this one.</param>
+    /// <param name="start">Where a new subscription starts.</param>
+    /// <param name="handler">Handles a message. Success confirms the message; after a failure it is redelivered with back-off.</param>
+    /// <param name="onGap">Called when messages are lost.</param>
+    /// <returns>The subscription, once it has begun. Dispose it to end it; its cursor stays.</returns>
+    public Task<IAsyncDisposable> SubscribeNamedAsync(
+        string name, SubscriptionStart start, Func<Confirmable<EnvelopeBody>, Task> handler, Action<SubscriptionGap> onGap) =>
+        _subscriptions.SubscribeNamedAsync(name, start, handler, onGap);
+
+    /// <summary>
+    /// Claims a value for a key, and stores the claim on the peers closest to the key. A claim of another value for the key, or of the same
+    /// value with another key pair, is detected, and all peers receive <see cref="ClaimsContradicted"/>. While 64 claims and searches of
+    /// this peer are in flight, further calls complete at once, without responses.
+    /// </summary>
+    /// <param name="key">What the claim is about. Every byte counts; see <see cref="Claim.KeyOf(string)"/>.</param>
+    /// <param name="value">The value, at most 4,096 bytes.</param>
+    /// <param name="until">When the claim expires: 1 minute to 366 days from now.</param>
+    /// <param name="author">Signs the claim. By default the peer's own key, if it was started with a key or an address.</param>
+    /// <returns>How many peers keep the claim, why others do not, and another claim for the key if there is one.</returns>
+    /// <exception cref="ArgumentException">The value is too long, the expiry is out of range, or there is no key to sign with.</exception>
+    public Task<ClaimResult> ClaimAsync(string key, ReadOnlyMemory<byte> value, DateTimeOffset until, KeyPair? author = null) =>
+        ClaimAsync(Claim.KeyOf(key), value, until, author);
+
+    /// <inheritdoc cref="ClaimAsync(string, ReadOnlyMemory{byte}, DateTimeOffset, KeyPair?)"/>
+    public Task<ClaimResult> ClaimAsync(
+        ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, DateTimeOffset until, KeyPair? author = null) =>
+        ClaimAsync(Claim.KeyOf(key.Span), value, until, author);
+
+    /// <summary>
+    /// Asks the peers closest to a key for its claims. While 64 claims and searches of this peer are in flight, further calls complete at
+    /// once, without responses.
+    /// </summary>
+    /// <param name="key">What the claims are about. Every byte counts; see <see cref="Claim.KeyOf(string)"/>.</param>
+    /// <returns>No claim, one, or two that contradict each other, and how many peers have answered.</returns>
+    public Task<ClaimResult> FindClaimAsync(string key) => FindClaimAsync(Claim.KeyOf(key));
+
+    /// <inheritdoc cref="FindClaimAsync(string)"/>
+    public Task<ClaimResult> FindClaimAsync(ReadOnlyMemory<byte> key) => FindClaimAsync(Claim.KeyOf(key.Span));
 
     /// <summary>Looks up the live peers closest to an id.</summary>
     public async Task<LookupResult> FindNodeAsync(PeerId target) =>
-        (await AskAsync<LookupCompleted>(new PeerRequests.FindNode(target)).ConfigureAwait(false)).Result;
+        (await _requester.AskAsync<LookupCompleted>(new PeerRequests.FindNode(target)).ConfigureAwait(false)).Result;
 
     /// <summary>Finds the supernodes of a leaf from the record that the leaf has published. Requires the hybrid strategy.</summary>
     public async Task<LocateResult> LocateAsync(PeerId leaf) =>
-        (await AskAsync<LocateCompleted>(new PeerRequests.Locate(leaf)).ConfigureAwait(false)).Result;
+        (await _requester.AskAsync<LocateCompleted>(new PeerRequests.Locate(leaf)).ConfigureAwait(false)).Result;
 
     /// <summary>
     /// Switches to another strategy without losing or repeating a message. With <see cref="RoutingStrategy.Auto"/> the peer keeps adapting
@@ -135,109 +276,92 @@ public sealed partial class HyperTokenPeer : IAsyncDisposable
     /// <exception cref="InvalidOperationException">The peer cannot be dialled, so it is a leaf and follows its supernodes.</exception>
     public Task SwitchStrategyAsync(RoutingStrategy strategy) =>
         Contact.IsDialable
-            ? AskAsync<PeerRequests.Done>(new PeerRequests.SwitchStrategy(strategy))
-            : throw new InvalidOperationException("A peer that nobody can dial is a leaf, and follows its supernodes: its strategy cannot be switched.");
+            ? _requester.AskAsync<PeerRequests.Done>(new PeerRequests.SwitchStrategy(strategy))
+            : throw new InvalidOperationException(
+                "A peer that nobody can dial is a leaf, and follows its supernodes: its strategy cannot be switched.");
 
     /// <summary>Runs a round of maintenance now: the peer pings every contact and looks for more where its table is thin.</summary>
-    public Task<MaintenanceCompleted> MaintainAsync() =>
-        AskAsync<MaintenanceCompleted>(PeerRequests.Maintain.Instance);
+    public Task<MaintenanceCompleted> MaintainAsync() => _requester.AskAsync<MaintenanceCompleted>(PeerRequests.Maintain.Instance);
 
     /// <summary>Reports the peer's state: its table, links, role and counters.</summary>
-    public Task<PeerReport> InspectAsync() => AskAsync<PeerReport>(PeerRequests.Inspect.Instance);
+    public Task<PeerReport> InspectAsync() => _requester.AskAsync<PeerReport>(PeerRequests.Inspect.Instance);
 
     /// <summary>
-    /// Leaves the network and stops. The peer waits until others have acknowledged its last messages, for <c>hypertoken.publish.leave-wait</c> at
-    /// most, and says goodbye to its neighbours.
+    /// Leaves the network and stops. The peer waits until others have acknowledged its last messages, for
+    /// <c>hypertoken.publish.leave-wait</c> at most, and says goodbye to its neighbours.
     /// </summary>
     public Task LeaveAsync() => LeaveAsync(Settings.Publish.LeaveWait);
 
     /// <summary>Stops the peer at once, as a crash would, without notifying its neighbours.</summary>
-    public async Task KillAsync()
-    {
-        // Callers were promised that their messages are on their way.
-        if (_memory.Topics is { } topics && Settings.SelectiveTopics.Count > 0)
-            await AskUnlessStoppedAsync(topics.Actor, new TopicHost.SendAdmitted()).ConfigureAwait(false);
-
-        Actor.Tell(PeerRequests.SendPack.Instance, ActorRefs.NoSender);
-        await Actor.GracefulStop(_timeout).ConfigureAwait(false);
-        await Log.Closed.WaitAsync(_timeout).ConfigureAwait(false);
-    }
+    public Task KillAsync() => _shutdown.KillAsync();
 
     /// <summary>Calls <see cref="KillAsync"/>. Prefer <see cref="LeaveAsync()"/>, which notifies the neighbours.</summary>
     public async ValueTask DisposeAsync() => await KillAsync().ConfigureAwait(false);
 
-    /// <summary>
-    /// Leaves because the actor system shuts down. A peer that is linked to peers of the same system only has nobody to say goodbye to: all of
-    /// them are about to stop, and thousands of goodbyes would only hold up the shutdown.
-    /// </summary>
-    internal Task LeaveAtShutdownAsync(LeavePhase phase) =>
-        IsLinkedToOtherSystems || IsLeafWithoutLinks ? phase.LeaveAsync(this) : Task.CompletedTask;
+    internal void Publish(Publication publication) => Memory.Publications.Add(publication);
 
-    internal bool HasLinks => Extension.Network.TryFind(Id, out var endpoint) && endpoint.Open.Any();
+    internal Task<SendOutcome> SendAsync(PeerId target, string type, ReadOnlyMemory<byte> payload, string? clientId) =>
+        Sender.SendAsync(target, type, payload, clientId);
 
-    /// <summary>Leaves, and waits at most this long for the acknowledgements of its last messages.</summary>
-    internal Task LeaveAsync(TimeSpan wait)
+    internal Task HoldBroadcastsAsync(Task until) => Sender.HoldBroadcastsAsync(until);
+
+    internal TimeSpan ReachLimit(TimeSpan wanted) => Sender.ReachLimit(wanted);
+
+    internal Task<IActorRef> StartCompanionAsync(Props companion, string name, Interest interest = default) =>
+        _subscriptions.StartCompanionAsync(companion, name, interest);
+
+    internal Task StopSubscriptionsAsync() => _subscriptions.StopAllAsync();
+
+    internal Task StopSubscriptionsAsync(StopSubscriptions which) => _subscriptions.StopAsync(which);
+
+    internal Task<TlsChannel?> AcceptTlsAsync(Stream connection, string remoteName, CancellationToken limit) =>
+        _connections.AcceptTlsAsync(connection, remoteName, limit);
+
+    internal Task<(IByteChannel Channel, PeerId Remote)?> AcceptAsync(IByteChannel connection, CancellationToken limit) =>
+        _connections.AcceptAsync(connection, limit);
+
+    internal void MoveLink(IByteChannel channel, PeerId proven) => _connections.MoveLink(channel, proven);
+
+    internal void HangUp(IByteChannel channel) => _connections.HangUp(channel);
+
+    internal void ReloadAdmission(HyperTokenSettings settings) => _connections.ReloadAdmission(settings);
+
+    internal Task LeaveAsync(TimeSpan wait) => _shutdown.LeaveAsync(wait);
+
+    internal Task LeaveAtShutdownAsync(LeavePhase phase) => _shutdown.LeaveAtShutdownAsync(phase);
+
+    internal Task<TResponse> AskAsync<TResponse>(IActorRef actor, object request, TimeSpan extraWait = default) =>
+        _requester.AskAsync<TResponse>(actor, request, extraWait);
+
+    internal Task AskUnlessStoppedAsync(IActorRef actor, NodeSignal request) => _requester.AskUnlessStoppedAsync(actor, request);
+
+    /// <summary>Makes a claim that its author has signed elsewhere. The caller has verified the signature.</summary>
+    internal async Task<ClaimResult> ClaimAsync(Claim claim) =>
+        (await _requester.AskAsync<ClaimCompleted>(new PeerRequests.MakeClaim(claim)).ConfigureAwait(false)).Result;
+
+    internal async Task<ClaimResult> FindClaimAsync(PeerId key) =>
+        (await _requester.AskAsync<ClaimCompleted>(new PeerRequests.FindClaims(key)).ConfigureAwait(false)).Result;
+
+    private async Task<ClaimResult> ClaimAsync(PeerId key, ReadOnlyMemory<byte> value, DateTimeOffset until, KeyPair? author)
     {
-        WasToldToLeave = true;
+        if ((author ?? Keys) is not { } signer)
+            throw new ArgumentException("This peer has no key of its own, so the claim needs the key of an author.", nameof(author));
 
-        // The actor responds to one caller only. If the application and the actor system's shutdown both call, they share a task.
-        lock (_lock)
-            return _leaving = _leaving.IsCompleted ? LeaveOnceAsync(wait) : _leaving;
+        return await ClaimAsync(Claim.Sign(signer, key, value.Span, until)).ConfigureAwait(false);
     }
-
-    private bool IsLinkedToOtherSystems =>
-        Extension.Network.TryFind(Id, out var endpoint) && endpoint.Open.Any(open => open is StreamLink { IsWithinSystem: false });
-
-    /// <summary>Such a leaf may hold messages for the next supernode that it finds.</summary>
-    private bool IsLeafWithoutLinks => Keys is not null && _memory.Self.Mode == ContactMode.Leaf && !HasLinks;
 
     /// <summary>A peer that nobody can dial cannot begin a network, so it would wait for ever.</summary>
     private async Task<JoinCompleted> JoinNobodyAsync()
     {
         var links = (await InspectAsync().ConfigureAwait(false)).Links.Count;
         if (links == 0)
-            Extension.Limits.WarnOf(nameof(JoinAsync), $"Peer {Id.ShortId} has a key but no address, so nobody can join through it. Set PeerOptions.Address, or let it join another peer.");
+        {
+            Extension.Limits.WarnOf(
+                nameof(JoinAsync),
+                $"Peer {Id.ShortId} has a key but no address, so nobody can join through it. " +
+                "Set PeerOptions.Address, or let it join another peer.");
+        }
 
         return new JoinCompleted(links, 0, 0);
     }
-
-    private async Task LeaveOnceAsync(TimeSpan wait)
-    {
-        // First, because subscribers may publish while they handle their last messages.
-        await StopSubscriptionsAsync().ConfigureAwait(false);
-        try
-        {
-            wait = await LeaveTopicsAsync(wait).ConfigureAwait(false);
-            await (Status?.SayGoodbyeAsync() ?? Task.CompletedTask).ConfigureAwait(false);
-            _memory.Publications.SetLeaving(true);
-            await AskAsync<PeerRequests.Done>(new PeerRequests.Leave(wait), wait + Settings.Link.CloseTimeout).ConfigureAwait(false);
-        }
-        finally
-        {
-            // A peer that has left has closed the queue for good. One that has crashed instead goes on.
-            _memory.Publications.SetLeaving(false);
-        }
-
-        await KillAsync().ConfigureAwait(false);
-    }
-
-    /// <param name="request">The request.</param>
-    /// <param name="way">Extends the time-out by how long the actor itself may wait for other peers.</param>
-    private Task<TAnswer> AskAsync<TAnswer>(object request, TimeSpan way = default) => AskAsync<TAnswer>(Actor, request, way);
-
-    /// <summary>Asks the peer's actor, or one that stops with it.</summary>
-    internal async Task<TAnswer> AskAsync<TAnswer>(IActorRef actor, object request, TimeSpan way = default)
-    {
-        try
-        {
-            var limit = way == Timeout.InfiniteTimeSpan ? way : _timeout + way;
-            return await actor.Ask<TAnswer>(request, limit, _stopped).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (_stopped.IsCancellationRequested)
-        {
-            throw HasStopped();
-        }
-    }
-
-    private PeerUnavailableException HasStopped() => new($"Peer {Id.ShortId} has stopped.");
 }

@@ -1,5 +1,7 @@
 using Akka.Actor;
 using HyperToken.Components;
+using HyperToken.Handlers;
+using HyperToken.Overlay.Peer;
 using HyperToken.Overlay.Topics;
 using HyperToken.Overlay.Wiring;
 using HyperToken.Peers;
@@ -7,23 +9,37 @@ using HyperToken.Peers;
 namespace HyperToken.Topics;
 
 /// <summary>
-/// Publishes objects to the nodes of a network, and delivers them to the actors that have subscribed to their topic. Each subscriber gets an object
-/// once, also if its node was cut off for up to two minutes when the object was published. Any thread may call it.
+/// Publishes objects to the nodes of a network, and delivers them to the actors that have subscribed to their topic. Each subscriber gets
+/// an object once, also if its node was cut off for up to two minutes when the object was published. Any thread may call it.
 /// </summary>
 /// <remarks>
-/// Objects travel through the serializers that the actor system is configured with, actor references included. Every node must be able to read them.
+/// Objects travel through the serializers that the actor system is configured with, actor references included. Every node must be able to
+/// read them.
 /// </remarks>
 /// <example><code>
 /// var topics = await HyperTokenTopics.StartAsync(peer);
 /// topics.Subscribe("prices", actor);
 /// await topics.PublishAsync("prices", new PriceChanged("ACME", 12.5m));
 /// </code></example>
-public sealed partial class HyperTokenTopics : ITopics
+public sealed class HyperTokenTopics : ITopics
 {
-    private HyperTokenTopics(HyperTokenPeer peer, TopicsHandle handle) => (Peer, Handle) = (peer, handle);
+    private static readonly TimeSpan AskLimit = TimeSpan.FromSeconds(5);
+
+    private readonly TopicPublisher _publisher;
+    private readonly DurableActorSubscriptions _durable;
+
+    private HyperTokenTopics(HyperTokenPeer peer, TopicsHandle handle)
+    {
+        (Peer, Handle) = (peer, handle);
+        _publisher = new TopicPublisher(peer, handle);
+        _durable = new DurableActorSubscriptions(peer, handle);
+    }
 
     /// <summary>How many objects arrived that no serializer of this node could read. The log and a metric name their types.</summary>
     public long Unreadable => Handle.Reader.UnreadableByType.Sum(each => each.Value);
+
+    /// <inheritdoc />
+    public ISubscriptionAdmin Subscriptions => new SubscriptionAdmin(Peer, Handle.Reader);
 
     /// <summary>Delivers the objects.</summary>
     internal IActorRef Actor => Handle.Actor;
@@ -61,17 +77,18 @@ public sealed partial class HyperTokenTopics : ITopics
     public void Subscribe(string topic, IActorRef subscriber, TopicDelivery delivery = TopicDelivery.InOrder, bool withRecent = false) =>
         Tell(SubscriptionOf(Topic(topic), subscriber) with { IsAtOnce = delivery == TopicDelivery.AtOnce, WithRecent = withRecent });
 
-    /// <summary>Does the same as <see cref="Subscribe"/>. The task ends when the subscription has begun.</summary>
+    /// <summary>Like <see cref="Subscribe"/>. The task completes when the subscription has begun.</summary>
     /// <param name="topic">The topic.</param>
     /// <param name="subscriber">The actor. It receives the objects themselves.</param>
     /// <param name="delivery">Whether it gets them in order or at once.</param>
     public Task SubscribeAsync(string topic, IActorRef subscriber, TopicDelivery delivery = TopicDelivery.InOrder) =>
         SubscribeAsync(topic, subscriber, delivery, withRecent: false);
 
-    /// <summary>Does the same as <see cref="Subscribe"/>, in order. The task ends when the subscription has begun.</summary>
-    public Task SubscribeAsync(string topic, IActorRef subscriber, bool withRecent) => SubscribeAsync(topic, subscriber, TopicDelivery.InOrder, withRecent);
+    /// <summary>Like <see cref="Subscribe"/>, in order. The task completes when the subscription has begun.</summary>
+    public Task SubscribeAsync(string topic, IActorRef subscriber, bool withRecent) =>
+        SubscribeAsync(topic, subscriber, TopicDelivery.InOrder, withRecent);
 
-    /// <summary>Does the same as <see cref="Subscribe"/>. The task ends when the subscription has begun.</summary>
+    /// <summary>Like <see cref="Subscribe"/>. The task completes when the subscription has begun.</summary>
     public Task SubscribeAsync(string topic, IActorRef subscriber, TopicDelivery delivery, bool withRecent) =>
         RequestAsync(
             SubscriptionOf(Topic(topic), subscriber) with { IsAtOnce = delivery == TopicDelivery.AtOnce, WithRecent = withRecent });
@@ -84,17 +101,19 @@ public sealed partial class HyperTokenTopics : ITopics
     }
 
     /// <summary>Ends a subscription. The task completes after the last delivery.</summary>
-    public async Task UnsubscribeAsync(string topic, IActorRef subscriber) => await RemoveAsync(Topic(topic), subscriber).ConfigureAwait(false);
+    public async Task UnsubscribeAsync(string topic, IActorRef subscriber) =>
+        await RemoveAsync(Topic(topic), subscriber).ConfigureAwait(false);
 
     /// <summary>Subscribes an actor, until it stops, to all topics that match a pattern. It gets each object once, in order.</summary>
     /// <param name="pattern">
-    /// Words between dots, as in NATS: <c>prices.*</c> matches <c>prices.tea</c>, and <c>prices.&gt;</c> also matches <c>prices.tea.green</c>.
+    /// Words between dots, as in NATS: <c>prices.*</c> matches <c>prices.tea</c>, and <c>prices.&gt;</c> also matches
+    /// <c>prices.tea.green</c>.
     /// </param>
     /// <param name="subscriber">The actor. It receives the objects themselves.</param>
     /// <exception cref="ArgumentException">A word is empty, or <c>&gt;</c> is not the last.</exception>
     public void SubscribePattern(string pattern, IActorRef subscriber) => Tell(SubscriptionOf(Pattern(pattern), subscriber));
 
-    /// <summary>Does the same as <see cref="SubscribePattern"/>. The task ends when the subscription has begun.</summary>
+    /// <summary>Like <see cref="SubscribePattern"/>. The task completes when the subscription has begun.</summary>
     public Task SubscribePatternAsync(string pattern, IActorRef subscriber) => RequestAsync(SubscriptionOf(Pattern(pattern), subscriber));
 
     /// <summary>Ends a subscription to a pattern. The task completes after the last delivery.</summary>
@@ -107,15 +126,176 @@ public sealed partial class HyperTokenTopics : ITopics
     public async Task<IReadOnlyList<TopicSubscribers>> SubscribersAsync(string topic) =>
         [.. (await ListenersAsync(new ListListeners(Topic(topic).Name)).ConfigureAwait(false)).Select(TopicSubscribers.Of)];
 
-    internal Task<ListenerInfo[]> ListenersAsync(ListListeners which) => Peer.AskAsync<ListenerInfo[]>(Actor, new NodeMessage(which));
+    /// <inheritdoc />
+    public IAsyncEnumerable<Confirmable<T>> ReadAsync<T>(
+        string topic, SubscriptionOptions<T> options, CancellationToken cancellationToken = default)
+    {
+        var factory = new SubscriberFactory<T>(this, topic, options);
+        return new MessageLoop<T>(() => factory.Create(runsSideBySide: false), options, cancellationToken);
+    }
 
-    private Task RequestAsync(TopicRequest request) => Peer.AskAsync<PeerRequests.Done>(Actor, new NodeMessage(request));
+    /// <inheritdoc />
+    public Task<IAsyncDisposable> HandleAsync<T>(
+        string topic, SubscriptionOptions<T> options, Func<Confirmable<T>, CancellationToken, Task> handler)
+    {
+        ArgumentNullException.ThrowIfNull(handler);
+        return new HandlerRunner<T>(new SubscriberFactory<T>(this, topic, options).Create(runsSideBySide: true), handler, options.OnGap)
+            .StartAsync();
+    }
+
+    /// <summary>
+    /// Subscribes an actor durably to a topic. The actor receives every object since its last confirmation, even after a restart of this
+    /// node: at least once, and in order for each publisher. A new subscription starts at the current time.
+    /// </summary>
+    /// <param name="topic">The topic, at most 256 characters.</param>
+    /// <param name="name">Its name on this node, at most 256 characters. A later subscriber of that name replaces this one.</param>
+    /// <param name="subscriber">
+    /// An actor of this node. It receives each object as a <see cref="Confirmable"/>, and a <see cref="SubscriptionGap"/> for those that
+    /// are lost. If the subscription cannot begin, it receives a <see cref="Status.Failure"/>.
+    /// </param>
+    public void SubscribeNamed(string topic, string name, IActorRef subscriber) =>
+        SubscribeNamed(topic, name, subscriber, SubscriptionStart.Now);
+
+    /// <summary>Like <see cref="SubscribeNamed(string, string, IActorRef)"/>, with the start of a new subscription.</summary>
+    public void SubscribeNamed(string topic, string name, IActorRef subscriber, SubscriptionStart start) =>
+        _durable.SubscribeNamed(topic, name, subscriber, start);
+
+    /// <summary>Like <see cref="SubscribeNamed(string, string, IActorRef)"/>. Completes when the subscription is durable.</summary>
+    /// <remarks>In a cluster it completes after the node has joined, so do not await it in an earlier start-up step.</remarks>
+    public Task SubscribeNamedAsync(string topic, string name, IActorRef subscriber) =>
+        SubscribeNamedAsync(topic, name, subscriber, SubscriptionStart.Now);
+
+    /// <summary>Like <see cref="SubscribeNamedAsync(string, string, IActorRef)"/>, with the start of a new subscription.</summary>
+    public Task SubscribeNamedAsync(string topic, string name, IActorRef subscriber, SubscriptionStart start) =>
+        _durable.SubscribeNamedAsync(topic, name, subscriber, start);
+
+    /// <summary>Ends a named subscription. Waits up to 3 seconds for pending confirmations, and saves the cursor.</summary>
+    public Task UnsubscribeNamedAsync(string topic, string name) => _durable.UnsubscribeNamedAsync(topic, name);
+
+    /// <summary>
+    /// Adds an actor to a group. One member of each group, on any node, receives each object of the topic at least once. If that member
+    /// stops or does not confirm in time, the object is redelivered to another member and marked as a possible duplicate. Like a named
+    /// subscription, a group resumes from its cursor.
+    /// </summary>
+    /// <param name="topic">The topic, at most 256 characters.</param>
+    /// <param name="group">The group's name in the whole network, at most 256 characters.</param>
+    /// <param name="member">
+    /// An actor of this node. It receives each object as a <see cref="Confirmable"/>, and a <see cref="SubscriptionGap"/> for those that
+    /// are lost.
+    /// </param>
+    public void SubscribeGroup(string topic, string group, IActorRef member) => _durable.SubscribeGroup(topic, group, member);
+
+    /// <summary>Like <see cref="SubscribeGroup"/>. Completes when the group has begun and the other nodes know the member.</summary>
+    /// <remarks>In a cluster it completes after the node has joined, so do not await it in an earlier start-up step.</remarks>
+    public Task SubscribeGroupAsync(string topic, string group, IActorRef member) => _durable.SubscribeGroupAsync(topic, group, member);
+
+    /// <summary>Removes a member from its group. Objects that it does not confirm within 3 seconds go to other members.</summary>
+    public Task UnsubscribeGroupAsync(string topic, string group, IActorRef member) => _durable.UnsubscribeGroupAsync(topic, group, member);
+
+    /// <summary>
+    /// Publishes an object. The task completes at once while the send buffer has capacity. It waits under back-pressure, and until the
+    /// object is in the node's log file, if there is one.
+    /// </summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="message">The object.</param>
+    /// <param name="sender">The sender that subscribers see; by default the actor that calls this, as with <c>Tell</c>.</param>
+    /// <exception cref="PeerBusyException">The object was not published: the queue is full, or the wait timed out.</exception>
+    /// <exception cref="PeerUnavailableException">The peer has stopped, as it does when the node shuts down.</exception>
+    /// <exception cref="Storage.LogFileException">The object was sent, but the log file cannot be written.</exception>
+    /// <exception cref="ArgumentException">The object is longer than <c>hypertoken.broadcast.max-payload</c>.</exception>
+    public Task PublishAsync(string topic, object message, IActorRef? sender = null) => _publisher.PublishAsync(topic, message, sender);
+
+    /// <summary>Publishes an object, and counts the nodes that have it. It goes to all nodes, even if its topic is selective.</summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="message">The object.</param>
+    /// <param name="limit">How long to wait for the nodes: more than zero, and less than <c>hypertoken.ask-timeout</c>.</param>
+    /// <param name="sender">The sender that subscribers see; by default the actor that calls this, as with <c>Tell</c>.</param>
+    /// <returns>How many other nodes are known to have the object, and whether all have reported.</returns>
+    /// <exception cref="PeerBusyException">The object was not published: the queue is full, or the wait timed out.</exception>
+    public Task<ReachKnown> PublishAcknowledgedAsync(string topic, object message, TimeSpan limit, IActorRef? sender = null) =>
+        _publisher.PublishAcknowledgedAsync(topic, message, limit, sender);
+
+    /// <summary>Publishes an object. The task completes when enough nodes have it in their log files.</summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="message">The object.</param>
+    /// <param name="copies">The number of files, 1 to 8. This node's own counts.</param>
+    /// <param name="limit">How long to wait for them, at most an hour.</param>
+    /// <inheritdoc cref="HyperTokenPeer.BroadcastStoredAsync" path="/exception"/>
+    public Task PublishStoredAsync(string topic, object message, int copies, TimeSpan limit) =>
+        _publisher.PublishStoredAsync(topic, message, copies, limit);
+
+    /// <summary>Publishes a request, and waits up to 5 seconds for the first response.</summary>
+    /// <inheritdoc cref="AskAsync{T}(string, object, TimeSpan)"/>
+    public Task<T> AskAsync<T>(string topic, object question) => AskAsync<T>(topic, question, AskLimit);
+
+    /// <summary>
+    /// Publishes a request, and returns the first response. Subscribers respond with <c>Sender.Tell</c>, so Akka.Remote must connect their
+    /// nodes.
+    /// </summary>
+    /// <typeparam name="T">The type of the response. Responses of other types are ignored.</typeparam>
+    /// <param name="topic">The topic.</param>
+    /// <param name="question">The object that subscribers receive.</param>
+    /// <param name="limit">How long to wait, at most an hour.</param>
+    /// <exception cref="AskTimeoutException">No response arrived in time. The message says if one was too long or unreadable.</exception>
+    public Task<T> AskAsync<T>(string topic, object question, TimeSpan limit) => _publisher.AskAsync<T>(topic, question, limit);
+
+    /// <summary>Publishes a request, and returns all responses within the time-out, in order of arrival. There may be none.</summary>
+    /// <inheritdoc cref="AskAsync{T}(string, object, TimeSpan)" path="/*[self::param or self::typeparam]"/>
+    public Task<IReadOnlyList<T>> AskAllAsync<T>(string topic, object question, TimeSpan limit) =>
+        _publisher.AskAllAsync<T>(topic, question, limit);
+
+    /// <summary>Registers an actor under its path without the address, such as <c>/user/worker</c>.</summary>
+    public void Register(IActorRef actor)
+    {
+        ArgumentNullException.ThrowIfNull(actor);
+        Register(actor.Path.ToStringWithoutAddress(), actor);
+    }
+
+    /// <summary>Registers an actor under a name until it stops. Several actors, on any nodes, may share a name.</summary>
+    public void Register(string name, IActorRef actor) => Tell(SubscriptionOf(ActorName(name), actor));
+
+    /// <summary>Like <see cref="Register(string, IActorRef)"/>. Completes when the other nodes know the name.</summary>
+    public Task RegisterAsync(string name, IActorRef actor) => RequestAsync(SubscriptionOf(ActorName(name), actor));
+
+    /// <summary>Ends a registration. Completes after the last delivery. Objects in flight go to other actors of that name.</summary>
+    public Task UnregisterAsync(string name, IActorRef actor) => RemoveAsync(ActorName(name), actor);
+
+    /// <summary>
+    /// Sends an object to one of the actors with a name, round-robin. It arrives at most once: a partition delays it, and it is lost if the
+    /// receiving node crashes.
+    /// </summary>
+    /// <param name="name">The name or the path.</param>
+    /// <param name="message">The object.</param>
+    /// <returns>False if no actor has that name.</returns>
+    /// <inheritdoc cref="PublishAsync" path="/exception"/>
+    public Task<bool> SendAsync(string name, object message) => SendAsync(name, message, default);
+
+    /// <summary>Like <see cref="SendAsync(string, object)"/>, with options.</summary>
+    public Task<bool> SendAsync(string name, object message, SendOptions options) =>
+        _publisher.SendAsync(options.PrefersThisNode ? TopicRoute.OwnActorOrOne : TopicRoute.OneActor, name, message, options);
+
+    /// <summary>Sends an object to all actors with a name.</summary>
+    /// <inheritdoc cref="SendAsync(string, object)"/>
+    public Task<bool> SendToAllAsync(string name, object message) => SendToAllAsync(name, message, default);
+
+    /// <summary>Like <see cref="SendToAllAsync(string, object)"/>, with options.</summary>
+    public Task<bool> SendToAllAsync(string name, object message, SendOptions options) =>
+        _publisher.SendAsync(options.SkipsThisNode ? TopicRoute.OtherNodesActors : TopicRoute.AllActors, name, message, options);
+
+    internal Task<int> RouteAsync(TopicRoute route, string name, object message, IActorRef? sender, RoutePart? part = null) =>
+        _publisher.RouteAsync(route, name, message, sender, part: part);
+
+    internal void WarnIfPattern(string topic, string call) => _durable.WarnIfPattern(topic, call);
+
+    internal Task<ListenerInfo[]> ListenersAsync(ListListeners which) => Peer.AskAsync<ListenerInfo[]>(Actor, new NodeMessage(which));
 
     internal Task RemoveAsync(Registration from, IActorRef subscriber)
     {
         ArgumentNullException.ThrowIfNull(subscriber);
         return Peer.AskUnlessStoppedAsync(Actor, new RemoveSubscriber(from, new HostRef(subscriber)));
     }
+
+    private Task RequestAsync(TopicRequest request) => Peer.AskAsync<PeerRequests.Done>(Actor, new NodeMessage(request));
 
     private AddSubscriber SubscriptionOf(Registration to, IActorRef subscriber)
     {
@@ -137,15 +317,11 @@ public sealed partial class HyperTokenTopics : ITopics
             : throw new ArgumentException($"'{pattern}' is no pattern. A pattern has {TopicPattern.Form}.", nameof(pattern));
     }
 
+    private static Registration ActorName(string name)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        return new Registration(RegistrationKind.Actor, name);
+    }
+
     private void Tell(TopicRequest request) => Handle.Tell(request);
-}
-
-/// <summary>When a subscriber gets a message.</summary>
-public enum TopicDelivery
-{
-    /// <summary>In the order in which its publisher published it. If an earlier message is missing, it waits for up to 15 seconds.</summary>
-    InOrder = 0,
-
-    /// <summary>As soon as it arrives, perhaps before an earlier one.</summary>
-    AtOnce,
 }

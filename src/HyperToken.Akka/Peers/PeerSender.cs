@@ -1,0 +1,93 @@
+using Akka.Actor;
+using Akka.Event;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Peer;
+using HyperToken.Overlay.Relaying;
+using HyperToken.Overlay.Wire;
+using HyperToken.Publishing;
+
+namespace HyperToken.Peers;
+
+/// <summary>Submits broadcasts and direct messages to a peer, and applies their time-outs. Any thread may call it.</summary>
+internal sealed class PeerSender(HyperTokenPeer peer, PeerRequester requester)
+{
+    private readonly PublishQueue _queue = peer.Memory.Publications;
+    private readonly TimeSpan _askTimeout = peer.Settings.AskTimeout;
+
+    public static (int Copies, TimeSpan Limit) CheckCopies(int copies, TimeSpan limit)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(copies, 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(copies, LogFrame.MaxFiles);
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(limit, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, TimeSpan.FromHours(1));
+        return (copies, limit);
+    }
+
+    public TimeSpan CheckReachLimit(TimeSpan limit)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(limit, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(limit, _askTimeout);
+        return limit;
+    }
+
+    /// <summary>Caps the time-out of an acknowledged broadcast at half of <c>hypertoken.ask-timeout</c>.</summary>
+    public TimeSpan ReachLimit(TimeSpan wanted) => wanted < _askTimeout / 2 ? wanted : _askTimeout / 2;
+
+    /// <summary>Queues a message for the peer's stream of broadcasts.</summary>
+    public Task<TResult> PublishAsync<TResult>(Publication<TResult> publication)
+    {
+        _queue.Add(publication);
+        return publication.Task;
+    }
+
+    public async Task<BroadcastReceipt> BroadcastAsync(
+        string type, ReadOnlyMemory<byte> payload, IProgress<BroadcastProgress> progress, CancellationToken stop = default)
+    {
+        ArgumentNullException.ThrowIfNull(progress);
+        stop.ThrowIfCancellationRequested();
+        var reports = new ProgressReports(progress, Logging.GetLogger(peer.Extension.System, peer));
+        var publishing = PublishAsync(new ReceiptedPublication(type, payload) { Progress = reports });
+        var receipt = await publishing.WaitAsync(stop).ConfigureAwait(false);
+
+        // The transfer has no time-out, so it must fail when the peer stops.
+        using var end = peer.Stopped.Register(() => reports.Fail(requester.StoppedException()));
+        await reports.RunAsync(stop).ConfigureAwait(false);
+        return receipt;
+    }
+
+    /// <summary>Queues broadcasts, in order, until a task completes or fails.</summary>
+    public async Task HoldBroadcastsAsync(Task until)
+    {
+        Pause(true);
+
+        // Their callers must get an answer before ask-timeout is over.
+        await until.WaitAsync(_askTimeout / 2).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Pause(false);
+
+        // Wake the peer's actor, which notifies the topics whether the peer is still joining.
+        void Pause(bool isPaused)
+        {
+            _queue.Pause(isPaused);
+            peer.Actor.Tell(PublishQueue.Filled.Instance, ActorRefs.NoSender);
+        }
+    }
+
+    public async Task<SendOutcome> SendToClientAsync(string clientId, string type, ReadOnlyMemory<byte> payload)
+    {
+        var home = ClientLetter.HomeOf(clientId);
+        var found = await peer.FindNodeAsync(home).ConfigureAwait(false);
+        return ClientId.RelayAmong(found.Closest, home.Prefix) is { } relay
+            ? await SendAsync(relay, RelayComponent.MessageType, ClientLetter.Write(clientId, type, payload)).ConfigureAwait(false)
+            : SendOutcome.NoRoute;
+    }
+
+    /// <summary>Sends a message to one peer, optionally on behalf of a client of this peer's relay.</summary>
+    public async Task<SendOutcome> SendAsync(PeerId target, string type, ReadOnlyMemory<byte> payload, string? clientId = null)
+    {
+        // A large message has no overall time-out: only the links know how long its chunks take.
+        var settings = peer.Settings.Peer;
+        var transit = payload.Length > settings.Broadcast.MaxWholeBytes ? Timeout.InfiniteTimeSpan : settings.RouteTimeout;
+        var request = new PeerRequests.Send(target, type, payload, clientId);
+        return (await requester.AskAsync<SendCompleted>(request, transit).ConfigureAwait(false)).Outcome;
+    }
+}

@@ -1,0 +1,98 @@
+using Akka.Actor;
+using HyperToken.Links;
+using HyperToken.Overlay.Identity;
+using HyperToken.Overlay.Topics;
+using HyperToken.Overlay.Wiring;
+using HyperToken.Topics;
+
+namespace HyperToken.Peers;
+
+/// <summary>
+/// Stops a peer, gracefully or at once. A graceful shutdown stops the subscriptions, then the topics, and then starts the
+/// <see cref="Departure"/> in the peer's actor. Any thread may call it.
+/// </summary>
+internal sealed class PeerShutdown(HyperTokenPeer peer, PeerRequester requester)
+{
+    private readonly PeerMemory _memory = peer.Memory;
+    private readonly Lock _lock = new();
+    private Task _leaving = Task.CompletedTask;
+
+    /// <summary>Whether a graceful shutdown was requested.</summary>
+    public bool IsRequested { get; private set; }
+
+    private bool IsLinkedToOtherSystems =>
+        peer.Extension.Network.TryFind(peer.Id, out var endpoint)
+        && endpoint.Open.Any(open => open is StreamLink { IsWithinSystem: false });
+
+    /// <summary>Such a leaf may hold messages for the next supernode that it finds.</summary>
+    private bool IsLeafWithoutLinks => peer.Keys is not null && _memory.Self.Mode == ContactMode.Leaf && !peer.HasLinks;
+
+    /// <summary>Leaves, and waits at most this long for the acknowledgements of its last messages.</summary>
+    public Task LeaveAsync(TimeSpan wait)
+    {
+        IsRequested = true;
+
+        // The actor responds to one caller only. If the application and the actor system's shutdown both call, they share a task.
+        lock (_lock)
+            return _leaving = _leaving.IsCompleted ? LeaveOnceAsync(wait) : _leaving;
+    }
+
+    /// <summary>
+    /// Leaves because the actor system shuts down. A peer that is linked to peers of the same system only has nobody to say goodbye to: all
+    /// of them are about to stop, and thousands of goodbyes would only hold up the shutdown.
+    /// </summary>
+    public Task LeaveAtShutdownAsync(LeavePhase phase) =>
+        IsLinkedToOtherSystems || IsLeafWithoutLinks ? phase.LeaveAsync(peer) : Task.CompletedTask;
+
+    public async Task KillAsync()
+    {
+        // Callers were promised that their messages are on their way.
+        if (_memory.Topics is { } topics && peer.Settings.SelectiveTopics.Count > 0)
+            await requester.AskUnlessStoppedAsync(topics.Actor, new TopicHost.SendAdmitted()).ConfigureAwait(false);
+
+        peer.Actor.Tell(PeerRequests.SendPack.Instance, ActorRefs.NoSender);
+        await peer.Actor.GracefulStop(peer.Settings.AskTimeout).ConfigureAwait(false);
+        await peer.Log.Closed.WaitAsync(peer.Settings.AskTimeout).ConfigureAwait(false);
+    }
+
+    private async Task LeaveOnceAsync(TimeSpan wait)
+    {
+        // First, because subscribers may publish while they handle their last messages.
+        await peer.StopSubscriptionsAsync().ConfigureAwait(false);
+        try
+        {
+            wait = await LeaveTopicsAsync(wait).ConfigureAwait(false);
+            await (peer.Status?.SayGoodbyeAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+            _memory.Publications.SetLeaving(true);
+            await requester.AskAsync<PeerRequests.Done>(new PeerRequests.Leave(wait), wait + peer.Settings.Link.CloseTimeout)
+                .ConfigureAwait(false);
+        }
+        finally
+        {
+            // A peer that has left has closed the queue for good. One that has crashed instead goes on.
+            _memory.Publications.SetLeaving(false);
+        }
+
+        await KillAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Waits until other nodes have received the pending topic messages, and says goodbye. Returns the remaining time.</summary>
+    private async Task<TimeSpan> LeaveTopicsAsync(TimeSpan wait)
+    {
+        if (_memory.Topics is not { } topics)
+            return wait;
+
+        var began = peer.Extension.Clock.Now;
+        if (topics.Mediator is { } mediator && wait > TimeSpan.Zero)
+        {
+            Task drained = mediator.Ask(new TopicsHandle.DrainMediator(), wait, peer.Stopped);
+            await drained.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        // Stop accepting broadcasts: the topics may use up the time that is needed to send them.
+        _memory.Publications.SetLeaving(true);
+        topics.Queue.SetLeaving(true);
+        await requester.AskUnlessStoppedAsync(topics.Actor, new LeaveTopics(began + wait), wait).ConfigureAwait(false);
+        return PeerDeparture.TimeLeft(wait, peer.Extension.Clock.Now - began);
+    }
+}

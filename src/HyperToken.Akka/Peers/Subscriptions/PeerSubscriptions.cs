@@ -1,0 +1,77 @@
+using Akka.Actor;
+using HyperToken.Handlers;
+using HyperToken.Overlay.Broadcast;
+using HyperToken.Overlay.Handlers;
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Topics;
+
+namespace HyperToken.Peers;
+
+/// <summary>Starts and stops the subscriptions to a peer's events and to its log. Any thread may call it.</summary>
+internal sealed class PeerSubscriptions(HyperTokenPeer peer, PeerRequester requester)
+{
+    private readonly TimeSpan _askTimeout = peer.Settings.AskTimeout;
+
+    public Task SubscribeAsync(IActorRef subscriber)
+    {
+        ArgumentNullException.ThrowIfNull(subscriber);
+        return AddAsync(subscriber);
+    }
+
+    public Task UnsubscribeAsync(IActorRef subscriber)
+    {
+        ArgumentNullException.ThrowIfNull(subscriber);
+        return requester.AskAsync<PeerRequests.Done>(new PeerRequests.Unsubscribe(subscriber));
+    }
+
+    public async Task<IAsyncDisposable> SubscribeAsync(Action<IPeerEvent> handler)
+    {
+        ArgumentNullException.ThrowIfNull(handler);
+        var subscriber = await peer.Extension.Guardian
+            .Ask<IActorRef>(new HyperTokenGuardian.StartSubscriber(peer.Actor, handler), _askTimeout).ConfigureAwait(false);
+        await AddAsync(subscriber, new Interest(WantsBatches: true)).ConfigureAwait(false);
+        return new Subscription(subscriber, _askTimeout);
+    }
+
+    /// <summary>Starts a companion: an actor, such as a relay, that belongs to the peer and also receives internal messages.</summary>
+    /// <param name="companion">The actor.</param>
+    /// <param name="name">The prefix of the actor's name. The peer's id follows it.</param>
+    /// <param name="interest">Which messages the actor receives, and whether in batches.</param>
+    public async Task<IActorRef> StartCompanionAsync(Props companion, string name, Interest interest = default)
+    {
+        var start = new HyperTokenGuardian.StartCompanion(companion, $"{name}-{peer.Id.ShortId}");
+        var actor = await peer.Extension.Guardian.Ask<IActorRef>(start, _askTimeout).ConfigureAwait(false);
+        await AddAsync(actor, interest with { IsCompanion = true }).ConfigureAwait(false);
+        return actor;
+    }
+
+    public Task<IAsyncDisposable> SubscribeNamedAsync(
+        string name, SubscriptionStart start, Func<Confirmable<EnvelopeBody>, Task> handler, Action<SubscriptionGap> onGap)
+    {
+        ArgumentNullException.ThrowIfNull(handler);
+        ArgumentNullException.ThrowIfNull(onGap);
+        NamedSubscriber.CheckName(name, nameof(name));
+        var rules = new HandlerRules { Backoff = TimeSpan.FromMilliseconds(100), MaxBackoff = peer.Log.Settings.ConfirmTimeout };
+        var setup = new SubscriberSetup(rules, peer.Log.Settings.SubscriberWindow) { Start = start, IsStrict = true };
+        var subscriber = new NamedSubscriber(peer, topics: null, new SubscriptionKey(Topic: "", name), setup);
+        return new HandlerRunner<EnvelopeBody>(subscriber, (message, _) => handler(message), onGap).StartAsync();
+    }
+
+    /// <summary>Stops all groups and named subscriptions gracefully, while the links can still carry their cursors.</summary>
+    public Task StopAllAsync() => Task.WhenAll(
+        peer.Memory.Topics is { } topics
+            ? requester.AskUnlessStoppedAsync(topics.Actor, new LeaveGroups(), NamedSubscription.StopLimit)
+            : Task.CompletedTask,
+        peer.Log.IsStarted ? StopAsync(new StopSubscriptions(Key: null)) : Task.CompletedTask);
+
+    public Task StopAsync(StopSubscriptions which) =>
+        requester.AskUnlessStoppedAsync(peer.Actor, new LogRequest(which), NamedSubscription.StopLimit);
+
+    private Task AddAsync(IActorRef subscriber, Interest interest = default) =>
+        requester.AskAsync<PeerRequests.Done>(new PeerRequests.Subscribe(subscriber, interest));
+
+    private sealed class Subscription(IActorRef subscriber, TimeSpan timeout) : IAsyncDisposable
+    {
+        public async ValueTask DisposeAsync() => await subscriber.GracefulStop(timeout).ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,87 @@
+using Akka.Actor;
+using HyperToken.Handlers;
+using HyperToken.Overlay.Log;
+using HyperToken.Overlay.Topics;
+
+namespace HyperToken.Topics;
+
+/// <summary>Attaches actors to named subscriptions and groups, and detaches them. Any thread may call it.</summary>
+internal sealed class DurableActorSubscriptions(HyperTokenPeer peer, TopicsHandle handle)
+{
+    public void SubscribeNamed(string topic, string name, IActorRef subscriber, SubscriptionStart start) =>
+        _ = ReportRejectionAsync(StartFeeding(NamedKey(topic, name), subscriber, start), subscriber);
+
+    public Task SubscribeNamedAsync(string topic, string name, IActorRef subscriber, SubscriptionStart start) =>
+        StartFeeding(NamedKey(topic, name), subscriber, start).BegunAsync();
+
+    public Task UnsubscribeNamedAsync(string topic, string name)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(topic);
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        var key = new SubscriptionKey(topic, name);
+        handle.Feeders.Find(key, actor: null)?.Subscriber.Stop();
+        return peer.StopSubscriptionsAsync(new StopSubscriptions(key));
+    }
+
+    public void SubscribeGroup(string topic, string group, IActorRef member) =>
+        _ = ReportRejectionAsync(StartFeeding(GroupKey(topic, group), member, SubscriptionStart.Now), member);
+
+    public Task SubscribeGroupAsync(string topic, string group, IActorRef member) =>
+        StartFeeding(GroupKey(topic, group), member, SubscriptionStart.Now).BegunAsync();
+
+    public Task UnsubscribeGroupAsync(string topic, string group, IActorRef member)
+    {
+        ArgumentNullException.ThrowIfNull(member);
+        return handle.Feeders.Find(GroupKey(topic, group), member)?.Subscriber.StopAsync() ?? Task.CompletedTask;
+    }
+
+    /// <summary>A name with wildcards is a valid topic, but most likely a mistake.</summary>
+    public void WarnIfPattern(string topic, string call)
+    {
+        if (LoggedTopic.HasWildcard(topic))
+        {
+            peer.Extension.Limits.WarnOf(
+                $"pattern {call}",
+                $"{call} takes '{topic}' as the name of one topic. For a pattern, call ReadAsync or HandleAsync with a Name or a Group.");
+        }
+    }
+
+    /// <summary>Sends the actor a failure if its subscription is rejected. A call without a task cannot report that otherwise.</summary>
+    private static async Task ReportRejectionAsync(Subscriber subscription, IActorRef actor)
+    {
+        await subscription.BegunAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (subscription.Refusal is { } cause)
+        {
+            var failure = new InvalidOperationException($"Subscription {subscription.Key} cannot begin: {cause.Message}", cause);
+            actor.Tell(new Status.Failure(failure), ActorRefs.NoSender);
+        }
+    }
+
+    private static SubscriptionKey NamedKey(string topic, string name)
+    {
+        NamedSubscriber.CheckName(name, nameof(name));
+        NamedSubscriber.CheckName(topic, nameof(topic));
+        return new SubscriptionKey(topic, name);
+    }
+
+    private static SubscriptionKey GroupKey(string topic, string group)
+    {
+        NamedSubscriber.CheckName(topic, nameof(topic));
+        NamedSubscriber.CheckName(group, nameof(group));
+        return new SubscriptionKey(topic, group) { IsGroup = true };
+    }
+
+    private Subscriber StartFeeding(SubscriptionKey key, IActorRef actor, SubscriptionStart start)
+    {
+        var parameter = key.IsGroup ? "member" : "subscriber";
+        ArgumentNullException.ThrowIfNull(actor, parameter);
+        if (actor is IActorRefScope { IsLocal: false })
+            throw new ArgumentException(
+                $"The {parameter} must be an actor of this node: confirmations cannot cross the network.", parameter);
+
+        WarnIfPattern(key.Topic, key.IsGroup ? nameof(SubscribeGroup) : nameof(SubscribeNamed));
+        var setup = SubscriberSetup.OfActor(peer.Log.Settings) with { Start = start };
+        return handle.Feeders.Subscribe(
+            key, actor, () => key.IsGroup ? new GroupMember(peer, handle, key, setup) : new NamedSubscriber(peer, handle, key, setup));
+    }
+}
