@@ -36,7 +36,7 @@ public sealed class ExtensionTests : LiveTestKit
     public async Task An_address_at_which_no_peer_can_be_reached_should_be_refused(string address)
     {
         var refusal = await Assert.ThrowsAsync<ArgumentException>(() => Extension.StartPeerAsync(new PeerOptions { Address = address }));
-        Assert.Contains($"'{address}' is no address of a peer", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains($"'{address}' is not a peer address", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -46,7 +46,7 @@ public sealed class UsageTests
     [InlineData("up --claims no-such-folder/claims.db", "The file of claims ")]
     [InlineData("up --config no-such-file.conf", "--config no-such-file.conf cannot be read")]
     [InlineData("up --input no-such-file.txt", "--input no-such-file.txt cannot be read")]
-    [InlineData("up --admin 9100", "--admin: '9100' is no address to listen on; give one as 127.0.0.1:9100")]
+    [InlineData("up --admin 9100", "--admin: '9100' is not an address to listen on; give one as 127.0.0.1:9100")]
     [InlineData("up --admin 0.0.0.0:9100", "a token is required there. Give one, or listen on 127.0.0.1. (--admin-token-file)")]
     [InlineData("up --admin 127.0.0.1:0 --admin-token-file no-such-file", "--admin-token-file no-such-file cannot be read")]
     [InlineData("up --admin-token-file token", "--admin-token-file makes no sense without --admin HOST:PORT")]
@@ -67,7 +67,7 @@ public sealed class UsageTests
     [InlineData("inspect 127.0.0.1:9100 lookup abc", "ID is 'abc'; an id has 64 hexadecimal digits")]
     [InlineData("inspect 127.0.0.1:9100 peer 3 4", "'4' is not an option or argument here; see 'hypertoken inspect --help'")]
     [InlineData("inspect 127.0.0.1:9100 peer --watch 0", "--watch is '0'; allowed: a whole number from 1 to 86400")]
-    [InlineData("inspect 127.0.0.1:9100 peer --token grün", "the token of --token has characters that no token has")]
+    [InlineData("inspect 127.0.0.1:9100 peer --token grün", "the token of --token has invalid characters")]
     public async Task Wrong_usage_should_cost_exit_code_2_and_one_line_that_says_what_is_wrong_and_how_to_fix_it(string arguments, string said)
     {
         var (exitCode, output, error) = await RunAsync(arguments.Split(' ', StringSplitOptions.RemoveEmptyEntries));

@@ -39,12 +39,12 @@ internal sealed record HostState(HyperTokenPeer Peer, PeerReport Report)
     public IEnumerable<string> Troubles()
     {
         if (Report.Log.FileFailure is { } logFailure)
-            yield return $"Its message log cannot be written, so publishing fails. Make room on its disk; no restart is needed. {logFailure}";
+            yield return $"Its message log cannot be written, so publishing fails. Free space on its disk; no restart is needed. {logFailure}";
         if (ClaimFile?.Failure is { } claimFailure)
-            yield return $"Its file of claims cannot be written, so new claims are in memory only. Make room on its disk, and do not restart it before. {claimFailure}";
+            yield return $"Its file of claims cannot be written, so new claims are in memory only. Free space on its disk, and do not restart it until then. {claimFailure}";
 
         foreach (var (_, path, free) in Disks().Where(disk => disk.FreeBytes < LowDiskBytes))
-            yield return Text($"The disk under {path} has {free >> 20} MiB left. Make room there.");
+            yield return Text($"The disk under {path} has {free >> 20} MiB left. Free space there.");
 
         if (Peer.Certificate?.Invoke() is { } certificate && TroubleOf(certificate, DateTimeOffset.UtcNow) is { } trouble)
             yield return trouble;

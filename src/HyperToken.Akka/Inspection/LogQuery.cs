@@ -14,7 +14,7 @@ internal sealed class LogQuery(HyperTokenPeer peer) : IInspectionQuery
 
     public async Task<object> AnswerAsync(string argument, CancellationToken stop) => argument.Length == 0
         ? LogView.Of(await peer.InspectAsync().ConfigureAwait(false), peer.Log.Settings, peer.WhyStuck?.Invoke())
-        : throw new InspectionException($"'{Name}' takes nothing more, and '{argument}' was given.");
+        : throw new InspectionException($"'{Name}' takes no argument, but '{argument}' was given.");
 }
 
 /// <summary>The answer to <c>log</c>. <see cref="LogReport"/> explains the fields.</summary>

@@ -16,5 +16,5 @@ public sealed class NetworkQuery(NetworkStatus status) : IInspectionQuery
     /// <inheritdoc />
     public async Task<object> AnswerAsync(string argument, CancellationToken stop) => argument.Length == 0
         ? await status.AskAsync(stop).ConfigureAwait(false)
-        : throw new InspectionException($"'{Name}' takes nothing more, and '{argument}' was given.");
+        : throw new InspectionException($"'{Name}' takes no argument, but '{argument}' was given.");
 }

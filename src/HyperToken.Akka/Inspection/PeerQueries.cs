@@ -11,11 +11,11 @@ public static class PeerQueries
         var inspector = new PeerInspector(peer);
         return
         [
-            new Query("peer", "who the peer is, and how it stands in the network", async () => await inspector.PeerAsync().ConfigureAwait(false)),
+            new Query("peer", "the peer's id, address, strategy and role", async () => await inspector.PeerAsync().ConfigureAwait(false)),
             new Query("table", "its routing table, and what it knows of each contact", async () => await inspector.TableAsync().ConfigureAwait(false)),
-            new Query("links", "its links, what each has carried and dropped, and what waits for it", async () => await inspector.LinksAsync().ConfigureAwait(false)),
-            new Query("roles", "its role, and who is attached to whom", async () => await inspector.RolesAsync().ConfigureAwait(false)),
-            new Query("stats", "what it has counted, and what its process costs", async () => await inspector.StatsAsync().ConfigureAwait(false)),
+            new Query("links", "its links, with their traffic, drops and queues", async () => await inspector.LinksAsync().ConfigureAwait(false)),
+            new Query("roles", "its role, and its supernodes or leaves", async () => await inspector.RolesAsync().ConfigureAwait(false)),
+            new Query("stats", "its counters, and the memory use of its process", async () => await inspector.StatsAsync().ConfigureAwait(false)),
             new Lookup(inspector),
             new LogQuery(peer),
             new TopicsQuery(peer),
@@ -31,7 +31,7 @@ public static class PeerQueries
 
         public Task<object> AnswerAsync(string argument, CancellationToken stop) => argument.Length == 0
             ? answer()
-            : throw new InspectionException($"'{name}' takes nothing more, and '{argument}' was given.");
+            : throw new InspectionException($"'{name}' takes no argument, but '{argument}' was given.");
     }
 
     private sealed class Lookup(PeerInspector inspector) : IInspectionQuery

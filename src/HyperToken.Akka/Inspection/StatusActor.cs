@@ -75,7 +75,7 @@ internal sealed class StatusActor : UntypedActor
         _peer.Status?.OnAsked(from);
         AnswerAsync(question, from, hops).PipeTo(Self, success: static () => Answered.Instance, failure: cause =>
         {
-            _log.Debug("Peer {0} could not tell {1} its status: {2}", _peer.Id.ShortId, from.ShortId, cause.Message);
+            _log.Debug("Peer {0} could not send {1} its status: {2}", _peer.Id.ShortId, from.ShortId, cause.Message);
             return Answered.Instance;
         });
     }

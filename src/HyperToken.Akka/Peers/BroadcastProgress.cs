@@ -39,7 +39,7 @@ internal sealed class ProgressReports(IProgress<BroadcastProgress> progress, ILo
             }
             catch (Exception e)
             {
-                log.Error(e, "The application failed when it was told of the progress of a broadcast");
+                log.Error(e, "The progress callback of a broadcast failed");
             }
         }
     }

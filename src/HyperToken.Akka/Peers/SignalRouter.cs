@@ -99,7 +99,7 @@ internal sealed class SignalRouter(
                 log.Info("Peer {0} is a {1} now", peer.Self.Id.ShortId, changed.Role);
                 break;
             case StrategyChanged changed:
-                log.Info("Peer {0} follows the strategy {1} now, before {2}", peer.Self.Id.ShortId, changed.To, changed.From);
+                log.Info("Peer {0} has switched to the strategy {1} from {2}", peer.Self.Id.ShortId, changed.To, changed.From);
                 break;
         }
 

@@ -60,7 +60,7 @@ internal static class AddressFile
             if (PeerAddress.ParseAll(text) is not { } found)
             {
                 var remedy = SavedText.ProblemOf(text) is { } problem ? $"It {problem}" : "Addresses look like ws://host:port/overlay.";
-                warning ??= $"{path} has a line that is no address and is skipped, line {lines.Number}. {remedy}";
+                warning ??= $"{path} has a line that is not an address and is skipped, line {lines.Number}. {remedy}";
                 continue;
             }
 

@@ -46,7 +46,7 @@ internal static partial class PeerAddress
     /// <summary>Returns an address as <see cref="Parse"/> does, for callers that cannot go on without one.</summary>
     /// <exception cref="ArgumentException">The text is not an address.</exception>
     public static string Require(string text, string parameter) =>
-        Parse(text) ?? throw new ArgumentException($"'{text}' is no address of a peer; those look like ws://host:port/overlay.", parameter);
+        Parse(text) ?? throw new ArgumentException($"'{text}' is not a peer address; those look like ws://host:port/overlay.", parameter);
 
     /// <summary>Whether an address leads over a network, and not to a peer of this process.</summary>
     public static bool IsOfNetwork(string address) => address.Contains("://", StringComparison.Ordinal);

@@ -41,7 +41,7 @@ internal sealed class SavedContacts
                 var list = await AddressFile.ReadAsync(path, stop).ConfigureAwait(false);
                 return !list.IsOfOthers
                     ? new SavedContacts(path, list.Addresses) { Warning = list.Warning }
-                    : throw new SeedException($"The file {path} holds something else than contacts, which would be lost.");
+                    : throw new SeedException($"The file {path} holds something other than contacts, which would be lost.");
             }
 
             // A file that cannot be written should fail at the start, and not when the first peer was found.

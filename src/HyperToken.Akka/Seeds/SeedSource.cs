@@ -12,7 +12,7 @@ public static class SeedSource
 
     /// <summary>Reads a source as <see cref="TryParse"/> does.</summary>
     /// <exception cref="FormatException">The text has none of the allowed forms.</exception>
-    public static ISeedSource Parse(string text) => TryParse(text, out var source) ? source : throw new FormatException($"'{text}' leads to no peer; allowed: {Forms}.");
+    public static ISeedSource Parse(string text) => TryParse(text, out var source) ? source : throw new FormatException($"'{text}' is not a source of bootstrap peers; allowed: {Forms}.");
 
     /// <summary>
     /// Reads a source: the address of a peer, <c>ws://host:port/overlay</c> or <c>wss://…</c>, with or without the path, or <c>host:port</c>;

@@ -314,7 +314,7 @@ public sealed class HyperTokenTopics : ITopics
         ArgumentException.ThrowIfNullOrEmpty(pattern);
         return TopicPattern.IsValid(pattern)
             ? new Registration(RegistrationKind.Pattern, pattern)
-            : throw new ArgumentException($"'{pattern}' is no pattern. A pattern has {TopicPattern.Form}.", nameof(pattern));
+            : throw new ArgumentException($"'{pattern}' is not a valid pattern. A pattern has {TopicPattern.Form}.", nameof(pattern));
     }
 
     private static Registration ActorName(string name)

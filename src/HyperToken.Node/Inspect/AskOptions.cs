@@ -63,6 +63,6 @@ internal sealed class AskOptions
 
         return token.All(character => character is > ' ' and <= '~')
             ? token
-            : throw new UsageException($"the token of {(given is null ? TokenVariable : "--token")} has characters that no token has; a token is printable ASCII without spaces.");
+            : throw new UsageException($"the token of {(given is null ? TokenVariable : "--token")} has invalid characters; a token is printable ASCII without spaces.");
     }
 }

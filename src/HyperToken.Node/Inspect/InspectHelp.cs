@@ -15,7 +15,8 @@ internal static class InspectHelp
           cluster    the members of its Akka cluster: status, roles, the leader, who is unreachable, and who has a peer
           relay      clients, other relays, and counters of messages and connections; only a relay answers it
           lookup ID  searches the network for the peer with this id of 64 hexadecimal digits
-          'hypertoken inspect URL' lists what a process answers. A process started by 'hypertoken up' also takes a peer's number or the beginning of its id, as in 'table 7'.
+          'hypertoken inspect URL' lists what a process answers.
+          A process started by 'hypertoken up' also takes a peer's number or the beginning of its id, as in 'table 7'.
 
         Exit code:
           0  the process answered

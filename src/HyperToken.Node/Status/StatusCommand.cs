@@ -12,27 +12,30 @@ internal static class StatusCommand
         The process asks all others over the network; in a network of more than 200 peers, it asks some. The columns:
           role        supernode, candidate or leaf; relay if clients can connect
           up          how long ago it was started
-          answer      time until its answer arrived, and how many hops the question made
-          sent        what its links have sent
+          answer      time until its answer arrived, and how many hops the request made
+          sent        bytes that its links have sent
           copies      copies of each broadcast that it has received: 1.00 is the least
           repaired    broadcasts that it had missed and fetched later
           dropped     payloads that its links have lost; others repair them
           encryption  of its links: tls1.3 or tls1.2 with the peers' keys, wss or akkaRemote with other certificates, or none
 
         A second table has the named subscriptions, if there are any:
-          state       running; starting, while it looks for its cursor; cursorNotSaved, while neither a file nor a member takes that; noSubscriber
+          state       running; starting, while it looks for its cursor;
+                      cursorNotSaved, while neither a file nor a member stores the cursor; noSubscriber
           stalled     in place of running: failed or parked messages hold up the others
-          behind      broadcasts that it has yet to confirm, or to pass over because they are of other topics
+          behind      broadcasts that it has yet to confirm, or to skip because they are of other topics
           delay       the age of the oldest of them
-          gaps        how often it has missed messages that nobody kept any more
-          failing     messages that have failed and will come again
+          gaps        how often it has missed messages that were past their retention
+          failing     messages that have failed and will be redelivered
           parked      messages that wait for 'hypertoken subscriptions retry' or 'skip'
 
         The table 'unattended' has the subscriptions and groups that have a backlog and run nowhere.
 
-        Below the tables stand the troubles of each process with their remedies, and the fingerprints of the network secrets while these differ or change.
+        The problems of each process follow the tables, with their remedies.
+        Fingerprints of the network secrets are shown while the secrets differ or are being rotated.
 
-        With --clients, sends/s and gets/s are messages in the last seconds, waiting is what the client has yet to read, and dropped counts the broadcasts that it was too slow for.
+        With --clients, sends/s and gets/s are messages in the last seconds, waiting is what the client has yet to read,
+        and dropped counts the broadcasts that it was too slow for.
 
         Exit code:
           0  the network answered

@@ -61,11 +61,11 @@ internal static class StatusText
     private static IEnumerable<string> Absent(NetworkView network)
     {
         foreach (var left in network.Left)
-            yield return $"left: {left.Name} ({left.Id[..8]}) was stopped in order {Span(TimeSpan.FromSeconds(left.Seconds))} ago";
+            yield return $"left: {left.Name} ({left.Id[..8]}) shut down gracefully {Span(TimeSpan.FromSeconds(left.Seconds))} ago";
         foreach (var missing in network.Missing)
             yield return $"missing: {missing.Name} ({missing.Id[..8]}) answered {Span(TimeSpan.FromSeconds(missing.Seconds))} ago, and does not now";
         if (network.Missing.Count > 0)
-            yield return "Restart what has crashed. If the missing still run, the network is partitioned: mend the connection to them, and they rejoin by themselves.";
+            yield return "Restart what has crashed. If the missing still run, the network is partitioned: restore the connection to them, and they rejoin by themselves.";
     }
 
     /// <summary>Shows the progress of a secret rotation. Earlier releases report no fingerprints.</summary>

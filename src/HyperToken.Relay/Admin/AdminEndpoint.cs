@@ -156,7 +156,7 @@ public sealed class AdminEndpoint : IDisposable
         if (!_queries.TryGetValue(name, out var query))
         {
             throw new AdminException(
-                StatusCodes.Status404NotFound, $"'{name}' is no question; there are {string.Join(", ", Questions.Select(UsageOf))}");
+                StatusCodes.Status404NotFound, $"'{name}' is not a query; available: {string.Join(", ", Questions.Select(UsageOf))}");
         }
 
         if (!_limits.Allows(query))

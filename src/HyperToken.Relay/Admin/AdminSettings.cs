@@ -42,7 +42,7 @@ public sealed record AdminSettings
         ArgumentNullException.ThrowIfNull(listen);
         var text = Localhost.Resolve(listen);
         if (!text.Contains(':') || !IPEndPoint.TryParse(text, out var address) || !HasPort(text))
-            throw new AdminSettingsException($"'{listen}' is no address to listen on; give one as 127.0.0.1:9100 or [::1]:9100.");
+            throw new AdminSettingsException($"'{listen}' is not an address to listen on; give one as 127.0.0.1:9100 or [::1]:9100.");
 
         var settings = new AdminSettings { Listen = address, Token = token };
         settings.Check();
@@ -58,7 +58,7 @@ public sealed record AdminSettings
         if (Token is not null && (Token.Length < MinTokenLength || Token.Any(character => character is <= ' ' or > '~')))
             throw new AdminSettingsException($"A token has at least {MinTokenLength} printable ASCII characters and no spaces.");
         if (MaxRequests < 1 || LookupsPerSecond < 1 || AnswerTimeout <= TimeSpan.Zero)
-            throw new AdminSettingsException("An admin endpoint that answers nothing is of no use: its limits have to be above zero.");
+            throw new AdminSettingsException("MaxRequests, LookupsPerSecond and AnswerTimeout must be above zero.");
     }
 
     /// <summary>Whether the text ends with a port. The last group of an IPv6 address without brackets does not count as one.</summary>

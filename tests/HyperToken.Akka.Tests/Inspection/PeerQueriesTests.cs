@@ -38,9 +38,9 @@ public sealed class PeerQueriesTests : LiveTestKit
     }
 
     [Theory]
-    [InlineData("peer", "3", "'peer' takes nothing more, and '3' was given")]
+    [InlineData("peer", "3", "'peer' takes no argument, but '3' was given")]
     [InlineData("lookup", "", "ID is ''; an id has 64 hexadecimal digits")]
-    [InlineData("subscriptions", "delete", "'delete' is no verb here")]
+    [InlineData("subscriptions", "delete", "'delete' is not a verb here")]
     [InlineData("lookup", "abc", "ID is 'abc'")]
     public async Task A_question_that_makes_no_sense_is_refused(string name, string argument, string said)
     {

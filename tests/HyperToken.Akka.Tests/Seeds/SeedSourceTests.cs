@@ -72,7 +72,7 @@ public sealed class SeedSourceTests : IDisposable
     public async Task What_is_not_used_of_a_file_should_be_said()
     {
         Assert.Equal((1000, $"{_path} has more than 1000 addresses. Those from line 1002 on are not used."), await ReadAsync(Enumerable.Range(0, 1200).Select(i => $"ws://127.0.0.1:1/{i}").Prepend("#")));
-        Assert.Equal((1, $"{_path} has a line that is no address and is skipped, line 2. Addresses look like ws://host:port/overlay."), await ReadAsync(["ws://127.0.0.1:1", "nonsense"]));
+        Assert.Equal((1, $"{_path} has a line that is not an address and is skipped, line 2. Addresses look like ws://host:port/overlay."), await ReadAsync(["ws://127.0.0.1:1", "nonsense"]));
 
         // However long the lines are, an address is read whole or not at all.
         var comment = new string('#', 3000);

@@ -98,8 +98,8 @@ public sealed class AdminServerTests : IAsyncLifetime
     [Theory]
     [InlineData("/admin/lookup", HttpStatusCode.BadRequest, "ID is ''")]
     [InlineData("/admin/lookup/abc", HttpStatusCode.BadRequest, "ID is 'abc'")]
-    [InlineData("/admin/peer/abc", HttpStatusCode.BadRequest, "'peer' takes nothing more")]
-    [InlineData("/admin/clients", HttpStatusCode.NotFound, "'clients' is no question; there are peer, table, links, roles, stats, lookup ID, echo [TEXT]")]
+    [InlineData("/admin/peer/abc", HttpStatusCode.BadRequest, "'peer' takes no argument")]
+    [InlineData("/admin/clients", HttpStatusCode.NotFound, "'clients' is not a query; available: peer, table, links, roles, stats, lookup ID, echo [TEXT]")]
     [InlineData("/admin/a/b/c", HttpStatusCode.NotFound, "/admin lists what can be asked")]
     [InlineData("/nothing", HttpStatusCode.NotFound, "/admin lists what can be asked")]
     public async Task A_question_that_makes_no_sense_is_told_so(string path, HttpStatusCode status, string said)

@@ -42,7 +42,7 @@ public sealed class AdminSettingsTests
     [InlineData("example.org:9100")]
     [InlineData("localhost:http")]
     public void What_is_no_address_is_refused(string listen) =>
-        Assert.Contains("is no address to listen on", Assert.Throws<AdminSettingsException>(() => AdminSettings.Parse(listen, Token)).Message);
+        Assert.Contains("is not an address to listen on", Assert.Throws<AdminSettingsException>(() => AdminSettings.Parse(listen, Token)).Message);
 
     [Theory]
     [InlineData("")]

@@ -301,7 +301,7 @@ public sealed class SeedKeeperTests : IAsyncLifetime
         File.WriteAllText(_path, Notes);
         var peer = await StartAsync();
         var wrong = await Assert.ThrowsAsync<SeedException>(() => SeedKeeper.StartAsync(peer.Peer, new SeedOptions { ContactsPath = _path }));
-        Assert.Contains("holds something else than contacts", wrong.Message, StringComparison.Ordinal);
+        Assert.Contains("holds something other than contacts", wrong.Message, StringComparison.Ordinal);
         Assert.Equal(Notes, File.ReadAllText(_path));
     }
 

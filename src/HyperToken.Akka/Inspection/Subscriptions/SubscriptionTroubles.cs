@@ -50,14 +50,14 @@ internal static partial class SubscriptionTroubles
         {
             var id = ObjectStamp.Format(stuck.Id);
             yield return $"{subject} has been stuck at message {id} for {Span(stuck.For)}. " + (whyStuck ??
-                "Its handler has not returned, or its actor or stream has not confirmed. Unless that is long work, mend it and restart.");
+                "Its handler has not returned, or its actor or stream has not confirmed. Unless it is still working, fix it and restart.");
         }
         else if (report.OldestFailure is { IsParked: false } failure && (report.IsStalled || failure.Attempts >= AttemptsOfTrouble))
         {
             var id = ObjectStamp.Format(failure.Id);
             yield return $"{subject} {(report.IsStalled ? "is stalled behind" : "keeps failing at")} message {id}, " +
                 $"after {Count(failure.Attempts, "attempt")}. See why with 'hypertoken subscriptions failed {name}'. " +
-                $"Mend the handler, or drop the message with 'hypertoken subscriptions skip {name} {id}'.";
+                $"Fix the handler, or drop the message with 'hypertoken subscriptions skip {name} {id}'.";
         }
 
         if (report.Parked > 0)

@@ -19,10 +19,10 @@ internal sealed record SubscriptionVerb(string Name, string Does)
         new("skip", "Drops a failed message, or all parked ones.") { Takes = Id, IsChange = true };
 
     public static readonly SubscriptionVerb Rewind =
-        new("rewind", "Has a subscription go on from a time.") { Takes = Since, IsChange = true };
+        new("rewind", "Moves a subscription's cursor to a point in time.") { Takes = Since, IsChange = true };
 
     public static readonly SubscriptionVerb Delete =
-        new("delete", "Forgets a subscription that has no subscriber, with its backlog.") { IsChange = true };
+        new("delete", "Deletes a subscription that has no subscriber, with its backlog.") { IsChange = true };
 
     public static readonly IReadOnlyList<SubscriptionVerb> All = [List, Failed, Show, Retry, Skip, Rewind, Delete];
 

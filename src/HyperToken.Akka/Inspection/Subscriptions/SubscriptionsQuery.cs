@@ -23,7 +23,7 @@ internal sealed class SubscriptionsQuery(HyperTokenPeer peer) : IInspectionQuery
 
     public Task<object> AnswerAsync(string argument, CancellationToken stop) => argument.Length == 0
         ? RunAsync(SubscriptionCommand.Of(SubscriptionVerb.List, static _ => ""), stop)
-        : throw new InspectionException($"'{argument}' is no verb here; 'hypertoken {Name}' has {SubscriptionVerb.Names}.");
+        : throw new InspectionException($"'{argument}' is not a verb here; 'hypertoken {Name}' has {SubscriptionVerb.Names}.");
 
     /// <returns>A record for System.Text.Json.</returns>
     /// <exception cref="InspectionException">The arguments are invalid, or the command was rejected.</exception>
