@@ -71,6 +71,9 @@ public sealed record HyperTokenSettings
     /// <summary>The log file and named subscriptions (<c>hypertoken.log</c>).</summary>
     internal LogSettings Log { get; init; } = new();
 
+    /// <summary>The value of <c>hypertoken.region</c> for display, or null. The protocol uses only its hash.</summary>
+    internal string? RegionName { get; init; }
+
     /// <summary>The patterns of the topics that travel only to their subscribers (<c>hypertoken.topics.selective</c>).</summary>
     internal IReadOnlyList<string> SelectiveTopics { get; init; } = [];
 
@@ -121,6 +124,7 @@ public sealed record HyperTokenSettings
             SelectiveTopics = ReadSelective(reader.Section("topics")),
             DistributedPubSub = reader.Section("topics").Choice("distributed-pub-sub", Enum.GetValues<PubSubUse>()),
             SupernodePreset = preset,
+            RegionName = peer.Region.IsSet ? reader.Text("region")?.Trim() : null,
             Warnings = new([.. Times.In(config)]),
             Peer = Fit(peer, new MemoryBudgets(config, DefaultConfig, memory)) with { Supernode = supernode },
         };

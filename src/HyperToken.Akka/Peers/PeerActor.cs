@@ -325,7 +325,7 @@ internal sealed class PeerActor : UntypedActor, IWithTimers, IPeerOutput
         _peer.Neighbours.Role is { } role ? new RoleReport(role, _blueprint.Memory.Figures?.Score ?? 0) : null)
     {
         Time = _now,
-        Region = _blueprint.RegionName(Context.System),
+        Region = _blueprint.Settings.RegionName,
         Log = Parts.Log?.Report ?? LogReport.Idle,
         Topics = Parts.TopicReport,
         Uptime = _now - _blueprint.Memory.Started,

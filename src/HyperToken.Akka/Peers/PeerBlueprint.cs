@@ -21,11 +21,4 @@ internal sealed record PeerBlueprint(
 {
     /// <summary>Persists the peer's claims across restarts of the process; null if they are not persisted.</summary>
     public IActorRef? ClaimFile { get; init; }
-
-    /// <summary>Returns the name of the peer's region, if the actor system's configuration has it. Settings keep only its hash.</summary>
-    public string? RegionName(ActorSystem system)
-    {
-        var name = Settings.Peer.Region.IsSet ? system.Settings.Config.GetString("hypertoken.region") : null;
-        return RegionId.Of(name) == Settings.Peer.Region ? name?.Trim() : null;
-    }
 }

@@ -23,7 +23,8 @@ internal sealed class LineSender(HyperTokenPeer peer, EventWriter output)
     public async Task RunAsync(CancellationToken stop)
     {
         using var late = CancellationTokenSource.CreateLinkedTokenSource(peer.Stopped);
-        await using var stopping = stop.Register(() => late.CancelAfter(LastLines));
+        var leaveWait = peer.Settings.Publish.LeaveWait;
+        await using var stopping = stop.Register(() => late.CancelAfter(leaveWait > LastLines ? leaveWait : LastLines));
 
         // The writer of a pipe considers its lines sent, so read them all. The pipe closes itself on shutdown.
         var pipe = InputPipe.Open(stop);
